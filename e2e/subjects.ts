@@ -489,6 +489,7 @@ export const SUBJECTS: readonly Subject[] = [
       'raft/test/raft.sim',
       'rhizomorph/test/known-bugs.sim',
       'spores/test/known-bugs.sim',
+      'spores/test/lists.sim',
       'spores/test/misuse.property',
       'spores/test/pair.sim',
       'spores/test/pair-stalls.sim',

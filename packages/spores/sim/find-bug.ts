@@ -11,6 +11,7 @@ import { AUTHORITY_BUGS } from './authority/known-bugs.ts'
 import { DISCOVERY_BUGS } from './discovery/known-bugs.ts'
 import { GOSSIP_BUGS } from './gossip/known-bugs.ts'
 import { KNOWN_BUGS, type KnownBug } from './known-bugs.ts'
+import { LIST_BUGS } from './lists/known-bugs.ts'
 import { PAIR_BUGS } from './pair/known-bugs.ts'
 import { SEED_BUGS } from './seeds/known-bugs.ts'
 import { SERVICE_BUGS } from './services/known-bugs.ts'
@@ -54,7 +55,7 @@ if (import.meta.main) {
     options: { seeds: { type: 'string', default: '120' } },
   })
   const lists = [KNOWN_BUGS, PAIR_BUGS, GOSSIP_BUGS, SEED_BUGS, AUTHORITY_BUGS, SERVICE_BUGS]
-  for (const bug of [...lists.flat(), ...DISCOVERY_BUGS]) {
+  for (const bug of [...lists.flat(), ...DISCOVERY_BUGS, ...LIST_BUGS]) {
     if (positionals.length > 0 && !positionals.some((words) => bug.name.includes(words))) continue
     const { seed, words } = await findBug(bug, { seeds: Number(values.seeds) })
     console.log(`${bug.name}: ${seed === undefined ? 'NOT FOUND' : `seed ${seed}: ${words}`}`)

@@ -10,6 +10,7 @@ import {
   type EntryId,
   type LogIndex,
   type LogRecord,
+  type MemberLog,
   MemoryStorage,
   type Snapshot,
 } from '@mycelium/raft'
@@ -191,5 +192,17 @@ export class SimLog {
       }
       done()
     })
+  }
+}
+
+/** Returns the log as a Raft member takes it. */
+export function memberLogOf(log: SimLog, diskId: string): MemberLog {
+  return {
+    diskId,
+    storage: log.storage,
+    failed: new AbortController().signal,
+    append: (record, _mustSync, done) => log.write(record, done),
+    saveSnapshot: ({ parts, ...head }, keepFrom) =>
+      new Promise((done) => log.save({ ...head, data: Buffer.concat([...parts]) }, keepFrom, done)),
   }
 }

@@ -6,6 +6,7 @@ import { DISCOVERY_BUGS } from '../sim/discovery/known-bugs.ts'
 import { findBug } from '../sim/find-bug.ts'
 import { GOSSIP_BUGS } from '../sim/gossip/known-bugs.ts'
 import { KNOWN_BUGS } from '../sim/known-bugs.ts'
+import { LIST_BUGS } from '../sim/lists/known-bugs.ts'
 import { PAIR_BUGS } from '../sim/pair/known-bugs.ts'
 import { SEED_BUGS } from '../sim/seeds/known-bugs.ts'
 import { SERVICE_BUGS } from '../sim/services/known-bugs.ts'
@@ -22,7 +23,10 @@ const DISCOVERY_SAMPLE = shortOrLong(
 const SAMPLES = [...GOSSIP_SAMPLE, ...TIER_SAMPLE, ...DISCOVERY_SAMPLE]
 
 describe(`within ${SEEDS} seeds the simulation finds`, () => {
-  for (const bug of [...sampleOf([...KNOWN_BUGS, ...PAIR_BUGS, ...SEED_BUGS]), ...SAMPLES]) {
+  for (const bug of [
+    ...sampleOf([...KNOWN_BUGS, ...PAIR_BUGS, ...SEED_BUGS, ...LIST_BUGS]),
+    ...SAMPLES,
+  ]) {
     it(bug.name, async () => {
       const atOnce = await findBug(bug, { firstSeed: bug.seed, seeds: 1 })
       const found = atOnce.seed ?? (await findBug(bug, { seeds: SEEDS })).seed

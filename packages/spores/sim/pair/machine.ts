@@ -17,7 +17,7 @@ import { Replica, type ReplicaDeps } from '../../src/replica.ts'
 import { LeaseLoop } from '../../src/lease-loop.ts'
 import type { RecordBytes } from '../../src/witness/record-wire.ts'
 import { decodeRequests, encodeAnswers, encodeCommand } from '../../src/wire.ts'
-import { SimLog } from '../sim-log.ts'
+import { memberLogOf, SimLog } from '../sim-log.ts'
 import type { Judge } from './judge.ts'
 import { SimProbes } from './probes.ts'
 import type { SimWitness } from './sim-witness.ts'
@@ -192,16 +192,7 @@ export class Machine {
     const disk = { disk: this.disk, file: LOG_FILE, syncMsMax, health: this }
     const log = new SimLog({ ...disk, clock, random, coverage })
     judge.disks.set(this.raftId, log.storage)
-    return {
-      diskId: 'disk',
-      storage: log.storage,
-      failed: new AbortController().signal,
-      append: (record, _mustSync, done) => log.write(record, done),
-      saveSnapshot: ({ parts, ...head }, keepFrom) =>
-        new Promise((done) =>
-          log.save({ ...head, data: Buffer.concat([...parts]) }, keepFrom, done),
-        ),
-    }
+    return memberLogOf(log, 'disk')
   }
 
   #watch({ host, replica: { raft, witnesses } }: Life): void {

@@ -90,6 +90,10 @@ export class SimTransport extends TypedTarget<MessageTransportEvents> implements
     }
   }
 
+  up(peer: NodeId): void {
+    this.emit('peer:up', { peer })
+  }
+
   down(peer: NodeId): void {
     this.emit('peer:down', { peer })
   }
