@@ -36,6 +36,7 @@ it('the program of ADAPTERS.md uses Keyv and a datastore', async () => {
 
 it.for([
   ['CLIENTS.md', /^hello\n$/],
+  ['MEMBERS.md', /^saved\n$/],
   ['TESTING.md', /pass 1\b/],
 ] as const)('the program of %s runs, and ends by itself', async ([page, output]) => {
   const { cwd, args } = await saveProgram(page)

@@ -66,7 +66,11 @@ describe('a running store', { timeout: 240_000 }, () => {
     const damaged = { code: 'ERR_SPORES_BACKUP_DAMAGED' }
     await expect(store.restore(fileOf(kit))).rejects.toMatchObject(damaged)
     expect(await store.get('key')).toBe('own')
+    const watch = store.watch('key')[Symbol.asyncIterator]()
+    await watch.next()
+    const ended = expect(watch.next()).rejects.toMatchObject({ code: 'ERR_KV_COMPACTED' })
     await store.restore(fileOf(old))
+    await ended
     expect(await store.get('key')).toBe('saved')
     expect(await store.increment('count')).toBe(1)
   })
