@@ -3,7 +3,7 @@
  * kind of request is closed to clients until someone decides otherwise.
  */
 import type { NodeId } from '@mycelium/interface'
-import { type LeaseClientFrame, libraryPrefixOf } from '@mycelium/lease/core'
+import { type LeaseClientFrame, libraryPrefixOf, termsOf } from '@mycelium/lease/core'
 import type { Operation, PrimaryRequest } from './model.ts'
 
 const REQUESTS = new Set<PrimaryRequest['type']>([
@@ -45,6 +45,9 @@ export function leaseDenial(client: NodeId, frame: LeaseClientFrame): string | u
     return `a token does not allow the lease request ${request.op}`
   }
   if (request.holder !== client) return 'a token does not allow acting for another holder'
-  const hasRecord = request.op === 'acquire' && request.record.length > 0
-  return hasRecord ? 'a token does not allow a lease with a record' : undefined
+  if (request.op !== 'acquire') return undefined
+  // Such a lease would keep its name for good, or take another's.
+  const isPlain =
+    request.record.length === 0 && !Object.values(termsOf(request.token)).includes(true)
+  return isPlain ? undefined : 'a token does not allow a lease with a record or with terms'
 }

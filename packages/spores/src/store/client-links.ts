@@ -66,6 +66,10 @@ export class ClientLinks implements AsyncDisposable {
     })
   }
 
+  get closed(): AbortSignal {
+    return this.#closed.signal
+  }
+
   /** Starts to dial, and waits until one member accepts. See `connectStore` for its errors. */
   async connect(signal: AbortSignal | undefined): Promise<void> {
     await this.#channels.start()

@@ -7,6 +7,7 @@ import { GroupClient } from '../client/primary-client.ts'
 import { createPrimaryLeases } from '../client/primary-leases.ts'
 import { createPrimaryTransports } from '../transports.ts'
 import { ClientLinks } from './client-links.ts'
+import { followGroup } from './follow-group.ts'
 import { createClientCalls } from './store-calls.ts'
 import { checkMembers } from './store-config.ts'
 import type { ConnectOptions, StoreClient } from './store-types.ts'
@@ -47,6 +48,7 @@ export async function connectStore(options: ConnectOptions): Promise<StoreClient
       { isTransportReliable: true },
     ),
   )
+  followGroup(state, transports.primary, members.closed)
   await members.connect(options.signal)
   const parts = opening.move()
   return createClientCalls({ clock: deps.clock, state, leases, close: () => parts.disposeAsync() })

@@ -53,3 +53,19 @@ it('a client with a signal waits for a member that starts later', async () => {
   await using client = await connecting
   expect(await client.get('absent')).toBeUndefined()
 })
+
+it("a client's watch ends if the store is founded again, and its calls go on", async () => {
+  const kit = await createStoreKit(1)
+  const first = await kit.open(0)
+  const client = await kit.connect(first)
+  for (const value of ['a', 'b', 'c']) await client.put('k', value)
+  const watch = client.watch('k')[Symbol.asyncIterator]()
+  await watch.next()
+  const ended = expect(watch.next()).rejects.toMatchObject({ code: 'ERR_KV_COMPACTED' })
+  await first.close()
+  await kit.wipe(0)
+  await kit.open(0)
+  await ended
+  expect(await client.increment('n')).toBe(1)
+  expect(await client.get('n', { consistency: 'stale' })).toBe('1')
+})

@@ -3,7 +3,7 @@ import { createPrivateKey, createPublicKey, hkdfSync, scryptSync } from 'node:cr
 import { X509Certificate } from 'node:crypto'
 import { buildCertificate } from '@mycelium/identity/x509'
 import type { NodeId } from '@mycelium/interface'
-import { decodeLeaseEntry, type LeaseRequest } from '@mycelium/lease/core'
+import { decodeLeaseEntry, type LeaseRequest, tokenWith } from '@mycelium/lease/core'
 import { certifyNodeKey, createTlsChannels } from '@mycelium/rhizomorph'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { connectStore, type PrimaryRequest } from '../../src/index.ts'
@@ -206,7 +206,7 @@ describe('with a token, nobody can', () => {
     expect(await store.leases.read(name)).toEqual(before)
   })
 
-  it("release another's lock, or keep a name by a record", async () => {
+  it("release another's lock, or keep a name for good", async () => {
     const { store, denialOf } = await scene()
     await store.lock('job', async ({ epoch }) => {
       const { token } = decodeLeaseEntry((await store.state.get('leases/job'))?.value ?? RECORD)
@@ -215,6 +215,12 @@ describe('with a token, nobody can', () => {
       const init = { name: 'kept', token, ttlMs: 1_000, record: RECORD, wait: true }
       const acquire = (holder: NodeId) => leaseFrames({ op: 'acquire', holder, ...init })
       expect(await denialOf(acquire)).toMatch(/with a record/)
+      const terms = {
+        record: new Uint8Array(),
+        token: tokenWith({ lasts: true, seize: false }, token),
+      }
+      const lasting = (holder: NodeId) => leaseFrames({ op: 'acquire', holder, ...init, ...terms })
+      expect(await denialOf(lasting)).toMatch(/with terms/)
     })
   })
 })
