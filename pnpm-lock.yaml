@@ -509,6 +509,10 @@ importers:
       '@mycelium/interface':
         specifier: workspace:^
         version: link:../interface
+    devDependencies:
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
 
   packages/drills:
     dependencies:
@@ -650,6 +654,9 @@ importers:
       '@mycelium/rhizomorph':
         specifier: workspace:^
         version: link:../rhizomorph
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       commander:
         specifier: 15.1.0
         version: 15.1.0
@@ -1051,6 +1058,9 @@ importers:
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
       fast-check:
         specifier: 4.10.2
         version: 4.10.2

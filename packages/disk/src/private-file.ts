@@ -3,14 +3,15 @@ import { constants } from 'node:fs'
 import { lstat, open, realpath } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { UnsafePathError } from './errors.ts'
 import { makeFolders } from './folders.ts'
 import { readAll } from './read-write.ts'
-import { syncFolder } from './whole-file.ts'
+import { O_DSYNC, syncFolder } from './whole-file.ts'
 
 const FOLDER_MODE = 0o700
 const OTHERS = 0o077
-const { O_DSYNC, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_RDWR } = constants
+const { O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_RDWR } = constants
 const ACCESS_FLAGS = { read: O_RDONLY, write: O_RDWR, 'write-through': O_RDWR | O_DSYNC }
 
 export interface PrivateFileInit {
@@ -31,8 +32,13 @@ export interface PrivateFileInit {
  */
 export async function openPrivateFile(
   path: string,
-  { access = 'read' }: PrivateFileInit = {},
+  init: PrivateFileInit = {},
 ): Promise<FileHandle | undefined> {
+  checkReleasedOptions('openPrivateFile', init, { access: 'string?' })
+  const access = init?.access ?? 'read'
+  if (!Object.hasOwn(ACCESS_FLAGS, access)) {
+    throw new RangeError(`access must be read, write or write-through, got ${access}`)
+  }
   let file: FileHandle
   try {
     // Without O_NONBLOCK, opening a named pipe would block.
@@ -64,6 +70,7 @@ export async function openPrivateFile(
  * @throws {UnsafePathError} `ERR_DISK_UNSAFE_PATH`, also if it is larger than `bytesMax`
  */
 export async function readPrivateFile(path: string, bytesMax: number): Promise<Buffer | undefined> {
+  checkType('bytesMax', bytesMax, 'number')
   const file = await openPrivateFile(path)
   if (file === undefined) return undefined
   try {
@@ -105,13 +112,15 @@ export async function openPrivateFolder(path: string): Promise<string> {
 }
 
 function checkOwner(path: string, found: { readonly mode: number; readonly uid: number }): void {
+  // Windows has no user ids, and reports the same mode for owner, group and others.
+  const own = process.geteuid?.()
+  if (own === undefined) return
   const mode = found.mode & 0o777
   if ((mode & OTHERS) !== 0) {
     const reason = `mode ${mode.toString(8).padStart(4, '0')} lets others in (chmod go= ${path})`
     throw new UnsafePathError(path, reason)
   }
-  const own = process.geteuid?.()
-  if (own !== undefined && found.uid !== own) {
+  if (found.uid !== own) {
     throw new UnsafePathError(path, `it belongs to user ${found.uid}, not to ${own}`)
   }
 }

@@ -1,5 +1,6 @@
 /** Reads and writes that continue after a short transfer. */
 import type { FileHandle } from 'node:fs/promises'
+import { checkType } from '@mycelium/interface/arguments'
 
 /** Writes all of `bytes` at the byte offset `position`. */
 export async function writeAll(
@@ -7,6 +8,8 @@ export async function writeAll(
   bytes: Uint8Array,
   position: number,
 ): Promise<void> {
+  checkType('file', file, ['write'])
+  checkTransfer(bytes, position)
   let done = 0
   while (done < bytes.length) {
     const { bytesWritten } = await file.write(bytes, done, bytes.length - done, position + done)
@@ -26,6 +29,8 @@ export async function readAll(
   bytes: Uint8Array,
   position: number,
 ): Promise<number> {
+  checkType('file', file, ['read'])
+  checkTransfer(bytes, position)
   let done = 0
   while (done < bytes.length) {
     const { bytesRead } = await file.read(bytes, done, bytes.length - done, position + done)
@@ -33,4 +38,9 @@ export async function readAll(
     done += bytesRead
   }
   return done
+}
+
+function checkTransfer(bytes: Uint8Array, position: number): void {
+  checkType('bytes', bytes, 'bytes')
+  checkType('position', position, 'number')
 }

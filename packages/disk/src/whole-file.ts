@@ -3,6 +3,7 @@ import { constants } from 'node:fs'
 import { open, rename, rm } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { FolderSyncError } from './errors.ts'
 import { writeAll } from './read-write.ts'
 
@@ -10,14 +11,21 @@ import { writeAll } from './read-write.ts'
 export const TEMPORARY_SUFFIX = '.new'
 
 const FILE_MODE = 0o600
-const { O_CREAT, O_DSYNC, O_EXCL, O_NOFOLLOW, O_RDWR } = constants
+const { O_CREAT, O_EXCL, O_NOFOLLOW, O_RDWR } = constants
+const IS_WINDOWS = process.platform === 'win32'
+
+/** Node does not name this flag on Windows, where it is `UV_FS_O_DSYNC` of libuv's uv/win.h. */
+export const O_DSYNC: number = IS_WINDOWS ? 0x0400_0000 : constants.O_DSYNC
 
 /**
- * Makes creations, renames and removals in a directory durable.
+ * Makes creations, renames and removals in a directory durable. On Windows, which does not flush a
+ * directory that is open for reading, it does nothing.
  *
  * @throws {FolderSyncError} `ERR_DISK_FOLDER_SYNC`
  */
 export async function syncFolder(folder: string): Promise<void> {
+  checkType('folder', folder, 'string')
+  if (IS_WINDOWS) return
   try {
     const handle = await open(folder, 'r')
     try {
@@ -44,9 +52,7 @@ export async function syncFolder(folder: string): Promise<void> {
 export async function createWholeFile(
   path: string,
   content: Uint8Array | ((file: FileHandle) => Promise<void>),
-  {
-    isWriteThrough = false,
-  }: {
+  options: {
     /**
      * Opens with `O_DSYNC`, so that later writes are durable too.
      * @default false
@@ -54,10 +60,13 @@ export async function createWholeFile(
     readonly isWriteThrough?: boolean
   } = {},
 ): Promise<FileHandle> {
+  checkType('path', path, 'string')
+  checkType('content', content, 'bytes|function')
+  checkReleasedOptions('createWholeFile', options, { isWriteThrough: 'boolean?' })
   const temporary = path + TEMPORARY_SUFFIX
   // A crash or another user may have left a file here. Never write through it.
   await rm(temporary, { force: true })
-  const flags = O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | (isWriteThrough ? O_DSYNC : 0)
+  const flags = O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | (options?.isWriteThrough ? O_DSYNC : 0)
   const file = await open(temporary, flags, FILE_MODE)
   try {
     await (typeof content === 'function' ? content(file) : writeAll(file, content, 0))
@@ -74,6 +83,7 @@ export async function createWholeFile(
 
 /** Replaces a file atomically with {@link createWholeFile}, and closes it. */
 export async function replaceFile(path: string, bytes: Uint8Array): Promise<void> {
+  checkType('bytes', bytes, 'bytes')
   const file = await createWholeFile(path, bytes)
   await file.close()
 }
@@ -91,5 +101,7 @@ export async function removeFile(path: string): Promise<void> {
 
 /** Removes leftover temporary files of `names`. The caller must hold the directory's lock. */
 export async function removeUnfinished(folder: string, names: readonly string[]): Promise<void> {
+  checkType('folder', folder, 'string')
+  checkType('names', names, 'strings')
   for (const name of names) await rm(join(folder, name + TEMPORARY_SUFFIX), { force: true })
 }

@@ -1,5 +1,6 @@
 import { createServer, type Server, type Socket } from 'node:net'
 import type {
+  AbortOptions,
   BulkChannelProvider,
   Clock,
   Defaulted,
@@ -7,7 +8,12 @@ import type {
   NodeId,
   Startable,
 } from '@mycelium/interface'
-import { checkFactory, type Shape } from '@mycelium/interface/arguments'
+import {
+  ABORT_OPTIONS,
+  checkFactory,
+  givenOptions,
+  type Shape,
+} from '@mycelium/interface/arguments'
 import { withClock } from '@mycelium/interface/system'
 import { type Instance, InstanceTable, type InstanceView } from './core/instance-table.ts'
 import {
@@ -46,7 +52,7 @@ export interface Endpoint extends Startable {
   /** The listen address with the actual port. It is undefined before `start` and after `stop`. */
   readonly address: EndpointAddress | undefined
   /** Rejects `ERR_ENDPOINTS_LISTEN`, or `ERR_ENDPOINTS_CLOSED` after `stop`. */
-  start(): Promise<void>
+  start(options?: AbortOptions): Promise<void>
   /**
    * Replaces the instances. The policy decides what happens to the streams of a removed instance.
    * An unhealthy one keeps its streams but gets no new ones.
@@ -130,7 +136,8 @@ class VirtualEndpoint implements Endpoint {
     return this.#address
   }
 
-  async start(): Promise<void> {
+  async start(options?: AbortOptions): Promise<void> {
+    givenOptions('start', options, ABORT_OPTIONS).signal?.throwIfAborted()
     if (this.#stopping !== undefined) throw new EndpointClosedError('the endpoint')
     this.#starting ??= this.#start()
     await this.#starting

@@ -1,6 +1,7 @@
 import { connect, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import {
+  type AbortOptions,
   type BulkChannel,
   type BulkChannelProvider,
   checkRange,
@@ -10,7 +11,12 @@ import {
   type NodeId,
   type Startable,
 } from '@mycelium/interface'
-import { checkFactory, type Shape } from '@mycelium/interface/arguments'
+import {
+  ABORT_OPTIONS,
+  checkFactory,
+  givenOptions,
+  type Shape,
+} from '@mycelium/interface/arguments'
 import { withClock } from '@mycelium/interface/system'
 import { PURPOSE_PREFIX_DEFAULT, STREAMS_MAX } from './constants.ts'
 import { checkService } from './check-arguments.ts'
@@ -141,7 +147,8 @@ class ChannelInstances implements InstanceServer {
     return [...this.#connections].reduce((sum, { streamCount }) => sum + streamCount, 0)
   }
 
-  async start(): Promise<void> {
+  async start(options?: AbortOptions): Promise<void> {
+    givenOptions('start', options, ABORT_OPTIONS).signal?.throwIfAborted()
     if (this.#stopping.signal.aborted) throw new EndpointClosedError('the serving end')
     // Call `accept` synchronously, so that the server is listening when `start` returns.
     const accepted = this.#deps.channels.accept(this.#prefix, { signal: this.#stopping.signal })

@@ -1,3 +1,4 @@
+import { checkType } from './arguments.ts'
 import type { AbortOptions } from './base.ts'
 import { PLACE_BESIDE_MAX, PLACE_FILE_BYTES_MAX, PLACE_PATH_LENGTH_MAX } from './constants.ts'
 
@@ -57,6 +58,7 @@ export function checkPlaceCall(
   data?: Uint8Array,
   beside: readonly PlaceFile[] = [],
 ): void {
+  checkType('path', path, 'string')
   if (path.length > PLACE_PATH_LENGTH_MAX || !path.split('/').every((name) => NAME.test(name))) {
     throw new RangeError(
       `path must be plain names with / between them, ${PLACE_PATH_LENGTH_MAX} characters at ` +

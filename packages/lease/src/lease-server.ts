@@ -3,8 +3,8 @@ import { createServer } from 'node:net'
 import type { Server, Socket } from 'node:net'
 import { join } from 'node:path'
 import { lockFolder } from '@mycelium/disk'
-import type { Clock, Defaulted, Logger, Startable } from '@mycelium/interface'
-import { checkFactory } from '@mycelium/interface/arguments'
+import type { AbortOptions, Clock, Defaulted, Logger, Startable } from '@mycelium/interface'
+import { ABORT_OPTIONS, checkFactory, givenOptions } from '@mycelium/interface/arguments'
 import { createUptimeClock, withClock } from '@mycelium/interface/system'
 import { DurableGate } from './core/durable-gate.ts'
 import type { OutwardEffect } from './core/durable-gate.ts'
@@ -100,10 +100,10 @@ class UnixLeaseServer implements LeaseServer {
     this.socketPath = socketPathOf(init.socketPath ?? join(init.folder, 'lease.sock'))
   }
 
-  start(): Promise<void> {
-    if (this.#stopping !== undefined) return Promise.reject(new LeaseClosedError('lease server'))
-    this.#starting ??= this.#start()
-    return this.#starting
+  async start(options?: AbortOptions): Promise<void> {
+    givenOptions('start', options, ABORT_OPTIONS).signal?.throwIfAborted()
+    if (this.#stopping !== undefined) throw new LeaseClosedError('lease server')
+    await (this.#starting ??= this.#start())
   }
 
   stop(): Promise<void> {

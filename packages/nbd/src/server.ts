@@ -3,8 +3,14 @@ import { createServer, type Server } from 'node:net'
 import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { lockFolder, openPrivateFolder } from '@mycelium/disk'
-import type { BlockVolume, Logger, Startable } from '@mycelium/interface'
-import { checkReleasedOptions, type Shape } from '@mycelium/interface/arguments'
+import type { AbortOptions, BlockVolume, Logger, Startable } from '@mycelium/interface'
+import {
+  ABORT_OPTIONS,
+  checkReleasedOptions,
+  checkType,
+  givenOptions,
+  type Shape,
+} from '@mycelium/interface/arguments'
 import {
   Connection,
   type ConnectionHost,
@@ -64,7 +70,7 @@ export interface NbdServer extends Startable {
   /** The path of the listening socket, if `folder` is set. */
   readonly socketPath: string | undefined
   /** Starts listening. Rejects with `ERR_NBD_FOLDER_LOCKED`, or `ERR_NBD_CLOSED` after `stop`. */
-  start(): Promise<void>
+  start(options?: AbortOptions): Promise<void>
   /** Finishes requests in flight, closes all connections, and settles when no volume is in use. */
   stop(): Promise<void>
   /**
@@ -126,6 +132,7 @@ class VolumeServer implements ReleasingNbdServer {
   }
 
   setExports(exports: readonly NbdExport[]): void {
+    checkType('exports', exports, 'iterable')
     if (exports.length > EXPORTS_MAX) {
       throw new RangeError(`exports must be at most ${EXPORTS_MAX}, got ${exports.length}`)
     }
@@ -149,7 +156,8 @@ class VolumeServer implements ReleasingNbdServer {
     }
   }
 
-  async start(): Promise<void> {
+  async start(options?: AbortOptions): Promise<void> {
+    givenOptions('start', options, ABORT_OPTIONS).signal?.throwIfAborted()
     if (this.#stopping !== undefined) throw new NbdClosedError()
     await (this.#starting ??= this.#start())
   }

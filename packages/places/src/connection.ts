@@ -6,6 +6,7 @@ import {
   PlaceUnavailableError,
 } from '@mycelium/interface'
 import type { AbortOptions } from '@mycelium/interface'
+import { ABORT_OPTIONS, checkReleasedOptions } from '@mycelium/interface/arguments'
 import { unlessAborted } from '@mycelium/interface/system'
 import { parsePlaceUrl } from './address.ts'
 import type { PlaceAddress } from './address.ts'
@@ -48,6 +49,7 @@ export class Connection {
   async run<T>(work: (signal: AbortSignal) => Promise<T>, options?: AbortOptions): Promise<T> {
     const { url } = this
     if (this.#isClosed) throw new PlaceClosedError(url)
+    checkReleasedOptions('a call', options, ABORT_OPTIONS)
     options?.signal?.throwIfAborted()
     if (this.#calls.size >= CALLS_MAX) {
       throw new PlaceUnavailableError(url, `${CALLS_MAX} calls are already pending`)

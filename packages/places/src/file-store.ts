@@ -103,7 +103,7 @@ export function openFileStore(url: string, init: FileStoreInit = {}): FileStore 
     work: (signal: AbortSignal) => Promise<Result>,
   ): Promise<Result> => {
     checkPlaceCall(path)
-    return await retries.run(() => connection.run(work, options), options)
+    return await retries.run(() => connection.run(work, options), options ?? {})
   }
   const close = async (): Promise<void> => {
     connection.close()
@@ -113,11 +113,13 @@ export function openFileStore(url: string, init: FileStoreInit = {}): FileStore 
     url: connection.url,
     read: (path, options) => run(path, options, (own) => backend.readLarge(path, undefined, own)),
     readPart: async (path, part, options) => {
+      checkType('part', part, 'object')
       checkRange('offset', part.offset, [0, Number.MAX_SAFE_INTEGER])
       checkRange('length', part.length, [1, STORE_FILE_BYTES_MAX])
       return await run(path, options, (own) => backend.readLarge(path, part, own))
     },
     write: async (path, data, options) => {
+      checkType('data', data, 'bytes')
       checkRange('data.length', data.length, [0, STORE_FILE_BYTES_MAX])
       await run(path, options, (own) => backend.writeAtomically({ path, data }, own))
     },

@@ -1,5 +1,10 @@
 import { checkPlaceCall, type Closable } from '@mycelium/interface'
-import { checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
+import {
+  ABORT_OPTIONS,
+  checkReleasedOptions,
+  checkType,
+  givenOptions,
+} from '@mycelium/interface/arguments'
 import { Connection } from './connection.ts'
 import { TIMEOUT_MS_DEFAULT } from './constants.ts'
 import type { OpenedPlace, PlaceInit } from './types.ts'
@@ -21,9 +26,11 @@ export function openPlace(url: string, init: PlaceInit = {}): OpenedPlace & Clos
   return {
     url: connection.url,
     create: async (path, data, options) => {
-      const beside = options?.beside ?? []
+      const shape = { ...ABORT_OPTIONS, beside: 'array?' } as const
+      const { beside = [], ...rest } = givenOptions('create', options, shape)
+      checkType('data', data, 'bytes')
       checkPlaceCall(path, data, beside)
-      return connection.run((signal) => backend.create({ path, data }, beside, signal), options)
+      return connection.run((signal) => backend.create({ path, data }, beside, signal), rest)
     },
     read: async (path, options) => {
       checkPlaceCall(path)
@@ -31,6 +38,7 @@ export function openPlace(url: string, init: PlaceInit = {}): OpenedPlace & Clos
       return found && new Uint8Array(found)
     },
     write: async (path, data, options) => {
+      checkType('data', data, 'bytes')
       checkPlaceCall(path, data)
       await connection.run((signal) => backend.write({ path, data }, signal), options)
     },

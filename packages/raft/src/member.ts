@@ -136,8 +136,9 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
 
   // ---- lifecycle
 
-  async start({ signal }: AbortOptions = {}): Promise<void> {
-    signal?.throwIfAborted()
+  async start(options?: AbortOptions): Promise<void> {
+    givenOptions('start', options, ABORT_OPTIONS).signal?.throwIfAborted()
+    this.#checkAlive()
     this.#starting ??= this.#start()
     await this.#starting
   }
@@ -145,7 +146,6 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   async #start(): Promise<void> {
     const { transport, log, clock, random, machine } = this.#deps
     const { bootstrap, core } = this.#config
-    this.#checkAlive()
     log.failed.throwIfAborted()
     const { signal } = this.#lifetime
     log.failed.addEventListener('abort', () => this.#fail(log.failed.reason), { signal })
