@@ -11,6 +11,7 @@ export interface DiskRefusal {
   readonly words: string
 }
 
+const ERRNOS: Partial<Record<string, number>> = constants.errno
 const { EDQUOT, EIO, ENOSPC, EROFS } = constants.errno
 /** Refusals by errno, because not every Node version has a code for `EDQUOT`. */
 const REFUSALS: ReadonlyMap<number, DiskRefusal> = new Map([
@@ -29,7 +30,10 @@ const CAUSES_MAX = 16
 export function diskRefusalOf(error: unknown): DiskRefusal | undefined {
   let one = error
   for (let count = 0; count < CAUSES_MAX && one instanceof Error; count++, one = one.cause) {
-    const refusal = REFUSALS.get(Math.abs((one as NodeJS.ErrnoException).errno ?? 0))
+    const { errno = 0, code = '' } = one as NodeJS.ErrnoException
+    // On Windows, libuv numbers errors differently from the system.
+    const named = process.platform === 'win32' ? ERRNOS[code] : undefined
+    const refusal = REFUSALS.get(named ?? Math.abs(errno))
     if (refusal !== undefined) return refusal
   }
   return undefined

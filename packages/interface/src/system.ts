@@ -32,7 +32,7 @@ export function createSystemClock(): Clock {
  *
  * @param uptimeSeconds - called at most once per millisecond, because it reads a file
  */
-export function createUptimeClock(uptimeSeconds: () => number = uptime): Clock {
+export function createUptimeClock(uptimeSeconds: () => number = readUptime): Clock {
   let offsetMs = -Infinity
   let askedAt: number | undefined
   return createClockOver(() => {
@@ -45,6 +45,15 @@ export function createUptimeClock(uptimeSeconds: () => number = uptime): Clock {
     }
     return performance.now() + offsetMs
   })
+}
+
+/**
+ * Returns the seconds since boot. The monotonic clocks of macOS and Windows count a suspend by
+ * themselves, whereas their uptime has steps of up to a second, by which a lease could end early.
+ */
+function readUptime(): number {
+  const isMonotonic = process.platform === 'darwin' || process.platform === 'win32'
+  return isMonotonic ? Number(process.hrtime.bigint()) / 1e9 : uptime()
 }
 
 /** Creates a clock that reads the time from `now` and uses Node's timers. */
