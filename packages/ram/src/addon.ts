@@ -265,23 +265,31 @@ export interface NativeImage {
   close(): void
 }
 
+const MACHINE = `${process.platform}-${process.arch}`
+
 /**
- * The directory that holds `prebuilds/`. It is one level up from src/, from dist/, and from a
- * bundle's dist/ when the bundling package ships the prebuilds too.
+ * Returns the directory that holds `prebuilds/`. It is one level up from src/, from dist/, and from
+ * a bundle's dist/ when the bundling package ships the prebuilds too.
+ *
+ * @throws {AddonMissingError} `ERR_RAM_NO_ADDON` in a CommonJS bundle, which has no URL
  */
-const root = fileURLToPath(new URL('..', import.meta.url))
+export function packageRoot(): string {
+  if (!import.meta.url) throw new AddonMissingError('a CommonJS bundle', MACHINE)
+  return fileURLToPath(new URL('..', import.meta.url))
+}
 
 let addon: RamAddon | undefined
 
 /** Loads the addon on first use, so that importing this module does no work. */
 export function loadAddon(): RamAddon {
   if (addon !== undefined) return addon
+  const root = packageRoot()
   try {
     const module = { exports: {} }
     process.dlopen(module, join(root, `prebuilds/linux-${process.arch}/ram.node`))
     addon = module.exports as RamAddon
     return addon
   } catch (cause) {
-    throw new AddonMissingError(root, `${process.platform}-${process.arch}`, { cause })
+    throw new AddonMissingError(root, MACHINE, { cause })
   }
 }

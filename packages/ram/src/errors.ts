@@ -8,7 +8,8 @@ export class AddonMissingError extends KnownError<typeof AddonMissingError> {
 
   /** @param machine - the platform and architecture */
   constructor(root: string, machine: string, options?: ErrorOptions) {
-    super(`no native addon for ${machine}: looked in prebuilds/ of ${root}`, options)
+    const remedy = 'A bundler must leave @mycelium/ram external'
+    super(`no native addon for ${machine}: looked in prebuilds/ of ${root}. ${remedy}`, options)
     this.root = root
   }
 }

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { packageRoot } from './addon.ts'
 
 /**
  * Returns the path of the shim, a library for `LD_PRELOAD`. It creates a userfaultfd inside the
@@ -9,8 +9,5 @@ import { fileURLToPath } from 'node:url'
  * requests from the socket named by `MYCELIUM_PAUSE_SOCKET`.
  */
 export function shimPath(): string {
-  // The package root is one level up from src/, from dist/, and from a bundle's dist/ when the
-  // bundling package ships the prebuilds too.
-  const root = fileURLToPath(new URL('..', import.meta.url))
-  return join(root, `prebuilds/linux-${process.arch}/uffd_shim.so`)
+  return join(packageRoot(), `prebuilds/linux-${process.arch}/uffd_shim.so`)
 }

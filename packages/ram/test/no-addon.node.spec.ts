@@ -59,7 +59,7 @@ it('can be imported without the addon, and the first call says where it looked',
       expect(code).toBe('ERR_RAM_NO_ADDON')
       expect(message).toBe(
         `no native addon for ${process.platform}-${process.arch}: ` +
-          `looked in prebuilds/ of ${folder}/`,
+          `looked in prebuilds/ of ${folder}/. A bundler must leave @mycelium/ram external`,
       )
     }
   } finally {

@@ -68,9 +68,6 @@ export interface LinksAddon {
   readonly NativeTls: new (init: NativeTlsInit, onChange: () => void) => NativeTls
 }
 
-/** The directory that holds `prebuilds/`, whether this runs from src/, dist/ or a bundle. */
-const root = fileURLToPath(new URL('..', import.meta.url))
-
 let addon: LinksAddon | false | undefined
 
 /**
@@ -80,6 +77,8 @@ let addon: LinksAddon | false | undefined
 export function loadLinksAddon(): LinksAddon | undefined {
   if (addon === undefined) {
     try {
+      // This holds `prebuilds/`, seen from src/, dist/ or a bundle. A CommonJS bundle has no URL.
+      const root = fileURLToPath(new URL('..', import.meta.url))
       const module = { exports: {} }
       process.dlopen(module, join(root, `prebuilds/linux-${process.arch}/links.node`))
       addon = module.exports as LinksAddon

@@ -3,9 +3,6 @@ import { fileURLToPath } from 'node:url'
 import type { DataPathChoice } from './data-path.ts'
 import type { StorageAddon } from './native/addon.ts'
 
-/** The directory that holds `prebuilds/`. The path is valid from src/, dist/ and a bundle. */
-const root = fileURLToPath(new URL('..', import.meta.url))
-
 /** Loads the native addon, or returns the reason for using the TypeScript data path. */
 export function choosePath(
   wish: 'auto' | DataPathChoice['kind'],
@@ -15,6 +12,8 @@ export function choosePath(
   if (hasOwnBlocks) return 'blocks come from openBlocks'
   const module = { exports: {} as StorageAddon }
   try {
+    // This holds `prebuilds/`, seen from src/, dist/ or a bundle. A CommonJS bundle has no URL.
+    const root = fileURLToPath(new URL('..', import.meta.url))
     process.dlopen(module, join(root, `prebuilds/linux-${process.arch}/storage.node`))
   } catch (error) {
     return `the addon does not load: ${(error as Error).message}`
