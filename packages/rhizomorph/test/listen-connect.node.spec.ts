@@ -179,6 +179,27 @@ describe('a server', () => {
     await expect(listen(address, AS_BOB, echo)).rejects.toMatchObject({ code: 'EADDRINUSE' })
   })
 
+  it('changes whom it allows, and aborts the channels of a key that it drops', async () => {
+    const cat = createNodeCertificate('cat')
+    await using server = await listen(`${HOST}:0`, { ...AS_BOB, onError() {} }, echo)
+    const reading = textsOf(await connect(server.address, AS_ANN))
+    expect(() => server.setAllowed(['cat'])).toThrow(/^each of fingerprints must be a fingerprint/)
+    server.setAllowed([ann.fingerprint, cat.fingerprint])
+    const kept = await connect(server.address, { ...AS_ANN, key: cat })
+    server.setAllowed([cat.fingerprint])
+    await expect(reading).rejects.toMatchObject({ code: 'ERR_BULK_ABORTED' })
+    const refused = { code: 'ERR_BULK_UNREACHABLE' }
+    await expect(connect(server.address, AS_ANN)).rejects.toMatchObject(refused)
+    expect(await pipe(['still open'], kept, textsOf)).toEqual(['still open'])
+  })
+
+  it('refuses a channel beyond its limit, and an empty message', async () => {
+    const address = await serve(echo, { sessionsMax: 1 })
+    await using first = await connect(address, AS_ANN)
+    await expect(connect(address, AS_ANN)).rejects.toMatchObject({ code: 'ERR_BULK_REFUSED' })
+    await expect(first.send('')).rejects.toThrow(RangeError)
+  })
+
   it.each(['7200', 'host', 'host:', ':7200', 'host:65536', '::1:7200'])(
     'refuses the address %s',
     async (address) => {

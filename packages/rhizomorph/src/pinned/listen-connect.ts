@@ -9,7 +9,7 @@ import { PeerKeyError } from '../errors.ts'
 import type { LinkedChannel } from '../linked-channel.ts'
 import { FINGERPRINT, type NodeCertificate } from '../self-signed-certificate.ts'
 import { pathNameOf, type TlsAddress } from '../tls-address.ts'
-import { createTlsChannels, type TlsChannelsInit } from '../tls-channels.ts'
+import { createTlsChannels, type TlsChannelsInit, type TlsPeer } from '../tls-channels.ts'
 import { type Channel, PinnedChannel } from './channel.ts'
 
 const PURPOSE = 'channel'
@@ -49,6 +49,12 @@ export interface ConnectOptions extends ChannelInit, AbortOptions {
 export interface ChannelServer extends AsyncDisposable {
   /** Where it listens, as `HOST:PORT`. */
   readonly address: string
+  /**
+   * Replaces the list `allow`, and aborts the open channels of keys that it no longer has.
+   *
+   * @throws {TypeError} a fingerprint is malformed
+   */
+  setAllowed(fingerprints: readonly string[]): void
   /** Stops listening, and aborts its open channels. It is idempotent. */
   close(): Promise<void>
 }
@@ -71,15 +77,22 @@ export async function listen(
   checkType('handler', handler, 'function')
   const { key, allow, onError, signal, ...limits } = options
   if (allow.length === 0) throw new RangeError('allow must have a fingerprint, got none')
-  const peers = [...new Set(allow)].map((fingerprint) => ({
-    node: nodeOf('each of allow', fingerprint),
-    fingerprint,
-  }))
+  const peers = peersOf('allow', allow)
+  let allowed = new Set(allow)
   const provider = createTlsChannels({}, { ...limits, ...identityOf(key), peers, listen: target })
   const accepted = provider.accept(PURPOSE)
   await provider.start(signal && { signal })
   let isClosed = false
+  const open = new Set<LinkedChannel>()
+  const abortUnlessAllowed = (bulk: LinkedChannel): boolean => {
+    const isAllowed = allowed.has(bulk.remote)
+    if (!isAllowed) bulk.abort(new Error(`the key ${bulk.remote} is no longer allowed`))
+    return isAllowed
+  }
   const serve = async (bulk: LinkedChannel): Promise<void> => {
+    // A connection that was authenticated before a change of the list can still open a channel.
+    if (!abortUnlessAllowed(bulk)) return
+    open.add(bulk)
     try {
       await handler(new PinnedChannel(bulk))
       await bulk.close()
@@ -89,7 +102,14 @@ export async function listen(
       if (isClosed && error.code === 'ERR_BULK_CLOSED') return
       if (onError) onError(error)
       else process.emitWarning(error)
+    } finally {
+      open.delete(bulk)
     }
+  }
+  const setAllowed = (fingerprints: readonly string[]): void => {
+    provider.setPeers(peersOf('fingerprints', fingerprints))
+    allowed = new Set(fingerprints)
+    for (const bulk of open) abortUnlessAllowed(bulk)
   }
   const serving = (async () => {
     for await (const bulk of accepted) void serve(bulk)
@@ -98,7 +118,8 @@ export async function listen(
     isClosed = true
     await Promise.all([provider.stop(), serving])
   }
-  return { address: pathNameOf(provider.address ?? target), close, [Symbol.asyncDispose]: close }
+  const listening = pathNameOf(provider.address ?? target)
+  return { address: listening, setAllowed, close, [Symbol.asyncDispose]: close }
 }
 
 /**
@@ -145,6 +166,14 @@ function parseAddress(address: string, portMin: number): TlsAddress {
   if (port >= portMin && port <= PORT_MAX) return { host: ipv6 ?? name, port }
   const form = `HOST:PORT with a port from ${portMin} to ${PORT_MAX}`
   throw new RangeError(`address must be ${form}, got "${address}"`)
+}
+
+function peersOf(name: string, fingerprints: readonly string[]): readonly TlsPeer[] {
+  checkType(name, fingerprints, 'array')
+  return [...new Set(fingerprints)].map((fingerprint) => ({
+    node: nodeOf(`each of ${name}`, fingerprint),
+    fingerprint,
+  }))
 }
 
 function nodeOf(name: string, fingerprint: string): NodeId {
