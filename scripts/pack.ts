@@ -47,8 +47,17 @@ if (names.length === 0) fail('name at least one package, as in: npm run pack -- 
 // npm runs scripts in the root of the clone. INIT_CWD is the directory in which the user called it.
 const directory = resolve(process.env['INIT_CWD'] ?? '', values.out ?? join(root, OUT_DEFAULT))
 try {
-  const tarballs = pack(withDependencies(names), directory)
-  console.error(`The tarballs are in ${directory}. Run this in your project:`)
+  const packages = withDependencies(names)
+  const tarballs = pack(packages, directory)
+  const overrides = packages.map(
+    ({ name }, at) => `  "${name}": ${JSON.stringify(`file:${tarballs[at]}`)}`,
+  )
+  console.error(`The tarballs are in ${directory}.`)
+  console.error(
+    'With pnpm, first add this to pnpm-workspace.yaml, or it asks the registry for them:',
+  )
+  console.error(['overrides:', ...overrides].join('\n'))
+  console.error('With npm, run this in your project:')
   console.log(`npm install ${tarballs.map(quote).join(' ')}`)
 } catch (error) {
   fail(error, error instanceof RangeError ? EXIT_USAGE : EXIT_FAILED)

@@ -5,7 +5,7 @@ import { globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { root } from '../../test-support/system.ts'
+import { root, runTool } from '../../test-support/system.ts'
 
 const project = mkdtempSync(join(tmpdir(), 'pack-'))
 after(() => {
@@ -27,6 +27,20 @@ test('the printed command installs a library with the packages that it needs', (
   const installed = globSync('*', { cwd: join(project, 'node_modules/@mycelium') })
   assert.deepEqual(installed.sort(), ['disk', 'interface', 'lease'])
   execFileSync(process.execPath, ['--eval', "import('@mycelium/lease')"], options)
+})
+
+test('with the printed overrides, pnpm installs the tarballs without a registry', () => {
+  const cwd = join(project, 'with-pnpm')
+  const { status, stderr } = runPack('disk', '--out', join(cwd, 'vendor'))
+  assert.equal(status, 0, stderr)
+  writeFileSync(join(cwd, 'package.json'), '{"private":true}\n')
+  writeFileSync(
+    join(cwd, 'pnpm-workspace.yaml'),
+    /^overrides:\n(?: .*\n)+/m.exec(stderr)?.[0] ?? '',
+  )
+  const tarballs = globSync('vendor/*.tgz', { cwd }).map((name) => `./${name}`)
+  runTool('pnpm', ['add', '--offline', ...tarballs], cwd)
+  execFileSync(process.execPath, ['--eval', "import('@mycelium/disk')"], { cwd, stdio: 'pipe' })
 })
 
 test('an unknown name is refused with the list of packages, and nothing is packed', () => {
