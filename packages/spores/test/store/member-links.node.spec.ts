@@ -34,7 +34,8 @@ async function setup(): Promise<MessageTransportSetup> {
     const links = new MemberLinks({ clock, logger: { log: () => {} }, channels }, self)
     const transport = links.transport('test', { handlersMax: HANDLERS_MAX })
     const peers = NODES.filter((node) => node !== self)
-    return { transport, running: links.run(peers, stopped.signal) }
+    links.want(peers)
+    return { transport, running: links.run(stopped.signal) }
   })
   const transports = members.map(({ transport }) => transport)
   const untilSettled = async (): Promise<void> => {
