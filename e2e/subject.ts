@@ -27,6 +27,7 @@ export type Need =
   | 'registry'
   | 'spin'
   | 'vnc'
+  | 'wine'
 
 /** One run of a script of package.json. */
 export interface Step {

@@ -390,7 +390,7 @@ export const SUBJECTS: readonly Subject[] = [
     name: 'packaging',
     packages: ALL,
     // The example in the README of `ceph` starts a cluster.
-    needs: ['root', 'arm64', 'ceph'],
+    needs: ['root', 'arm64', 'ceph', 'wine'],
     reads: [
       'scripts/{build,package}/**',
       'README.md',
@@ -398,13 +398,14 @@ export const SUBJECTS: readonly Subject[] = [
       ...readSessions().keys(),
     ],
     short: {
-      covers: "arm64, the tarballs, the Debian package, and the docs' programs",
+      covers: "arm64, Wine, the tarballs, the Debian package, and the docs' programs",
       steps: [
         tap('check:arm64'),
         tap('check:prebuilds'),
         exitCode('check:publint'),
         tap('check:pack'),
         tap('check:tarball'),
+        tap('check:portability'),
         tap('check:package'),
         tap('check:git'),
       ],
