@@ -66,6 +66,11 @@ export function unpackBackup(bytes: Uint8Array): {
 } {
   checkType('bytes', bytes, 'bytes')
   if (bytes.length > BACKUP_BYTES_MAX) throw new BackupDamagedError('it is too long to be a backup')
+  return splitBackup(bytes)
+}
+
+/** Like {@link unpackBackup}, for a caller that has its own limit of the size. */
+export function splitBackup(bytes: Uint8Array): ReturnType<typeof unpackBackup> {
   const end = bytes.subarray(0, HEAD_BYTES_MAX).indexOf(LINE_END)
   if (end < 0 || bytes.length < end + 1 + HASH_BYTES) {
     throw new BackupDamagedError('it is cut off, or not a backup of the shared state')

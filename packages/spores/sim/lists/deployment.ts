@@ -9,7 +9,7 @@ import { type Life, Member } from './member.ts'
 
 const MEMBERS = 7
 const POLL_INTERVAL_MS = 50
-/** The longest that a step may take. It is below the time after which a silent voter is replaced. */
+/** The longest that a step may take. A silent voter would be replaced after 60 s. */
 const STEP_MS_MAX = 55_000
 /** The longest that the simulated library takes to move a replica. */
 const MOVE_MS_MAX = 6_000
@@ -125,7 +125,8 @@ export class Deployment {
     const lines = this.members.flatMap(({ node, list, life }) => {
       if (life === undefined) return []
       const { role, membership } = life.replica.raft.status()
-      return `${node} [${list.join()}] ${role} ${JSON.stringify(membership)}: ${life.roster.obstacle}`
+      const group = JSON.stringify(membership)
+      return `${node} [${list.join()}] ${role} ${group}: ${life.roster.obstacle}`
     })
     return lines.join('\n')
   }

@@ -6,7 +6,7 @@ import { Bootstrap, type BootstrapInit } from './bootstrap.ts'
 import type { MemberKeys } from './member-keys.ts'
 import type { MemberLinks } from './member-links.ts'
 import { Roster, type RosterDeps } from './roster.ts'
-import { parseAddress, type StoreConfig } from './store-config.ts'
+import { addressIn, parseAddress, type StoreConfig } from './store-config.ts'
 import { witnessIdOf } from './store-witness.ts'
 
 export interface MembershipDeps extends Pick<RosterDeps, 'clock'> {
@@ -23,7 +23,9 @@ export function createMembership(
   // No key is unpinned, so that a removed member can still learn of its removal. That admits nobody
   // new, since every key needs the secret.
   const pinned = new Map<NodeId, TlsPeer>()
-  const link = (peers: readonly NodeId[]): void => {
+  const link = (nodes: readonly NodeId[]): void => {
+    // A directory that no store has written names other nodes, which `ready` reports.
+    const peers = nodes.filter((node) => addressIn(node) !== undefined)
     const added = peers.filter((node) => !pinned.has(node))
     for (const node of added) {
       const paths = [parseAddress('members', node)]

@@ -5,8 +5,7 @@ import type { AbortOptions, Clock, NodeId, Revision } from '@mycelium/interface'
 import { ABORT_OPTIONS, checkOptions, checkType } from '@mycelium/interface/arguments'
 import { Serial } from '@mycelium/interface/serial'
 import { createSystemRandom, unlessAborted } from '@mycelium/interface/system'
-import { packBackup, unpackBackup } from '../backup.ts'
-import { BACKUP_BYTES_MAX } from '../constants.ts'
+import { packBackup, splitBackup } from '../backup.ts'
 import { BackupDamagedError, NotKeeperError, SporesWireError } from '../errors.ts'
 import { readOwnState, restoreGroup } from '../founding.ts'
 import { newGeneration } from '../group.ts'
@@ -16,6 +15,8 @@ import type { BackupCalls } from './store-types.ts'
 
 /** Stands in a backup's header where a daemon puts the id of its network. */
 const NETWORK = 'store'
+/** The most that `readFile` reads. It is almost twice the largest quota. */
+const FILE_BYTES_MAX = 2 ** 31 - 1
 
 export interface BackupDeps {
   readonly clock: Clock
@@ -81,8 +82,8 @@ async function writeBackup(
 
 async function readBackup(path: string): Promise<Uint8Array> {
   const { size } = await stat(path)
-  if (size > BACKUP_BYTES_MAX) throw new BackupDamagedError('it is too long to be a backup')
-  const { head, state } = unpackBackup(await readFile(path))
+  if (size > FILE_BYTES_MAX) throw new BackupDamagedError('it is too long to be a backup')
+  const { head, state } = splitBackup(await readFile(path))
   if (head.network === NETWORK) return state
   throw new BackupDamagedError(`it is of the network ${head.network}, and not of a store`)
 }

@@ -80,13 +80,18 @@ export function resolveStoreConfig(options: StoreOptions): StoreConfig {
 /** @throws {TypeError} unless the text is `HOST:PORT` */
 export function parseAddress(name: string, text: string): HostPort {
   checkType(name, text, 'string')
+  const address = addressIn(text)
+  if (address !== undefined) return address
+  const form = `HOST:PORT, with a port of 1 to 65535 and at most ${ADDRESS_LENGTH_MAX} characters`
+  throw new TypeError(`${name} must be ${form}, got ${JSON.stringify(text.slice(0, 100))}`)
+}
+
+/** Returns `undefined` unless the text is `HOST:PORT`. */
+export function addressIn(text: string): HostPort | undefined {
   const groups = text.length > ADDRESS_LENGTH_MAX ? undefined : ADDRESS.exec(text)?.groups
   const { ipv6, name: host = ipv6, port } = groups ?? {}
-  if (host === undefined || (ipv6 !== undefined && !isIPv6(ipv6)) || Number(port) > 65_535) {
-    const form = `HOST:PORT, with a port of 1 to 65535 and at most ${ADDRESS_LENGTH_MAX} characters`
-    throw new TypeError(`${name} must be ${form}, got ${JSON.stringify(text.slice(0, 100))}`)
-  }
-  return { host, port: Number(port) }
+  if (host === undefined || (ipv6 !== undefined && !isIPv6(ipv6))) return undefined
+  return Number(port) > 65_535 ? undefined : { host, port: Number(port) }
 }
 
 export function checkMembers(members: readonly string[]): readonly NodeId[] {

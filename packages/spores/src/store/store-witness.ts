@@ -8,7 +8,7 @@ import type { StoreWitness } from './store-types.ts'
 
 const ID_DIGITS = 16
 
-/** Another URL gives another id, so a member never looks for a voter's records in the wrong place. */
+/** Another URL gives another id, so nobody looks for a voter's records in the wrong place. */
 export function witnessIdOf({ url }: StoreWitness): string {
   return hash('sha256', url).slice(0, ID_DIGITS)
 }

@@ -1,9 +1,11 @@
 import { readdir } from 'node:fs/promises'
 import { connect, createServer } from 'node:net'
 import { once } from 'node:events'
+import { join } from 'node:path'
+import type { NodeId } from '@mycelium/interface'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createFencedWrites } from '../../src/fenced-writes.ts'
-import { openStore, type Store } from '../../src/index.ts'
+import { foundGroup, openStore, type Store } from '../../src/index.ts'
 import { parseAddress } from '../../src/store/store-config.ts'
 import { PATIENT } from '../node-kit.ts'
 import { createStoreKit, SECRET, untilStatus } from './store-kit.ts'
@@ -83,6 +85,14 @@ describe('a member', { timeout: 120_000 }, () => {
     await untilStatus(one, '3 voters, tolerates 1 failure')
     await other.close()
     await untilStatus(one, '3 voters, 1 unreachable, tolerates 0 more failures')
+  })
+
+  it('reports a replica that a node without an address has founded', async () => {
+    const kit = await createStoreKit(1)
+    const folder = join(kit.optionsOf(0).directory, 'state')
+    await foundGroup({}, { folder, self: 'other' as NodeId })
+    const foreign = { code: 'ERR_SPORES_FOREIGN_DIRECTORY', owner: 'other' }
+    await expect((await kit.open(0)).ready()).rejects.toMatchObject(foreign)
   })
 
   it('cannot be counted twice through a port that forwards to it', async () => {
