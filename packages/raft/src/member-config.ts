@@ -1,9 +1,10 @@
-import type { Defaulted } from '@mycelium/interface'
+import { checkRange, type Defaulted } from '@mycelium/interface'
 import { checkFactory, checkType, type Shape } from '@mycelium/interface/arguments'
 import type { CoreInit, DriverInit } from './core/driver-ports.ts'
 import type { Snapshot } from './core/types.ts'
 import type { RaftMemberDeps, RaftMemberInit } from './member-types.ts'
 import { GROUP_BYTES_MAX, OVERHEAD_BYTES } from './peer-wire.ts'
+import { SNAPSHOT_BYTES_MAX, WIRE_BYTES_MAX } from './wire.ts'
 
 /** The smallest usable message size of a transport. Below it, headers would dominate. */
 const TRANSPORT_BYTES_MIN = 4_096
@@ -14,6 +15,7 @@ const APPEND_BYTES_DEFAULT: number = 2 ** 20
 const INIT: Shape<RaftMemberInit> = {
   group: 'string|bytes',
   bootstrap: 'object?',
+  stateBytesMax: 'number?',
   tickMs: 'number?',
   applyCountMax: 'number?',
   proposalsMax: 'number?',
@@ -38,6 +40,7 @@ const INIT: Shape<RaftMemberInit> = {
 export interface MemberConfig {
   readonly group: Uint8Array
   readonly bootstrap: Snapshot | undefined
+  readonly stateBytesMax: number
   readonly driver: DriverInit
   readonly core: CoreInit
 }
@@ -61,6 +64,7 @@ export function resolveMemberInit<Result>(
   const {
     group,
     bootstrap,
+    stateBytesMax = WIRE_BYTES_MAX,
     tickMs,
     applyCountMax,
     proposalsMax,
@@ -70,6 +74,7 @@ export function resolveMemberInit<Result>(
     keptBytes,
     ...core
   } = init
+  checkRange('stateBytesMax', stateBytesMax, [0, SNAPSHOT_BYTES_MAX])
   const bytes = typeof group === 'string' ? new TextEncoder().encode(group) : group.slice()
   if (bytes.byteLength < 1 || bytes.byteLength > GROUP_BYTES_MAX) {
     throw new RangeError(`group must have 1..${GROUP_BYTES_MAX} bytes, got ${bytes.byteLength}`)
@@ -88,6 +93,7 @@ export function resolveMemberInit<Result>(
   return {
     group: bytes,
     bootstrap,
+    stateBytesMax,
     driver: withoutUndefined(driver),
     core: {
       appendBytesMax: Math.min(APPEND_BYTES_DEFAULT, room),

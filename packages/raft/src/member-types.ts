@@ -88,6 +88,12 @@ export interface RaftMemberInit
    * member with an empty log waits until a leader adds it. It is ignored if the log is not empty.
    */
   readonly bootstrap?: Snapshot
+  /**
+   * The size of the largest snapshot that this member accepts from a leader, up to 2 GiB. It holds
+   * one in memory twice while it receives it.
+   * @default 256 MiB
+   */
+  readonly stateBytesMax?: number
 }
 
 export interface RaftMemberEvents {

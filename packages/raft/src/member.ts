@@ -84,6 +84,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
       transport,
       group,
       self: this.id,
+      stateBytesMax: config.stateBytesMax,
       mayTakePart: (node) => deps.mayTakePart?.(node) ?? true,
       onMessages: (messages) => {
         for (const { from } of messages) deps.thirdVoter?.heard(from)

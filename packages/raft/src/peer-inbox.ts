@@ -13,6 +13,8 @@ export interface PeerInboxDeps {
   readonly transport: MessageTransport
   readonly group: Uint8Array
   readonly self: RaftId
+  /** The size of the largest snapshot that is accepted. */
+  readonly stateBytesMax: number
   /** Returns true if a node is allowed in the group. */
   mayTakePart(node: NodeId): boolean
   /** Receives the messages that are addressed to this member and have a verified sender. */
@@ -22,7 +24,7 @@ export interface PeerInboxDeps {
 /** Decodes, reassembles, checks and counts the messages from other members. */
 export class PeerInbox {
   readonly #deps: PeerInboxDeps
-  readonly #reassembly = new Reassembly()
+  readonly #reassembly: Reassembly
   #cancelExpiry: (() => void) | undefined
   foreignMessages = 0
   malformedMessages = 0
@@ -30,6 +32,7 @@ export class PeerInbox {
 
   constructor(deps: PeerInboxDeps) {
     this.#deps = deps
+    this.#reassembly = new Reassembly(deps)
   }
 
   /**

@@ -22,6 +22,8 @@ import type {
 
 /** The maximum size of an encoded message or record, including one that holds a snapshot. */
 export const WIRE_BYTES_MAX: number = 256 * 2 ** 20
+/** The maximum size of a snapshot that is stored in a file, or sent in chunks. */
+export const SNAPSHOT_BYTES_MAX: number = 2 * 2 ** 30
 /** The maximum length of a member id, in UTF-8 bytes. A `NodeId` takes 64. */
 export const ID_BYTES_MAX = 128
 /** The maximum number of entries in an append, a record or a forwarded proposal. */

@@ -21,6 +21,7 @@ import {
 import { successorOf } from '@mycelium/raft/core'
 import type { LeaseTransport, LocalServer } from './client/ports.ts'
 import { DISK_HUNG_MS, PLAN_EVERY_MS } from './constants.ts'
+import { EXTENDED_SNAPSHOT_BYTES_MAX } from './core/extensions/image-codec.ts'
 import { type GroupStatus, LeaderMembership, nodeOf } from './core/leader-membership.ts'
 import type {
   Command,
@@ -250,6 +251,7 @@ export class Replica implements LocalServer, AsyncDisposable {
     tickMs,
     electionTicks,
     snapshots,
+    extensions,
   }: ReplicaInit): RaftMember<CommandResult> {
     const { clock, random, logger, policy, log, raft: transport, nextTurn } = this.#deps
     const mayTakePart = (node: NodeId): boolean => policy.mayKeep?.(node) ?? true
@@ -257,9 +259,10 @@ export class Replica implements LocalServer, AsyncDisposable {
       ...(this.witnesses && { thirdVoter: this.witnesses }),
       ...(nextTurn && { nextTurn }),
     }
+    const limits = { ...snapshots, ...(extensions && { stateBytesMax: EXTENDED_SNAPSHOT_BYTES_MAX }) }
     return createRaftMember(
       { clock, random, logger, transport, mayTakePart, log, machine: this.state, ...more },
-      { group, tickMs, electionTicks, leaderAppliesUnstable: true, ...snapshots },
+      { group, tickMs, electionTicks, leaderAppliesUnstable: true, ...limits },
     )
   }
 

@@ -96,9 +96,9 @@ export interface SnapshotInit {
   readonly snapshotEntries?: number
   /**
    * The bytes of applied entries (data plus 16 each) after which a snapshot is taken, if that comes
-   * first. Either way, a snapshot waits until the entries are as large as the previous snapshot, so
-   * snapshots cause no more writes than the log. A higher value means a longer log in memory and at
-   * restart; a lower one writes the state more often.
+   * first. Either way, a snapshot waits until the entries are as large as the previous snapshot, or
+   * a million, so snapshots cause no more writes than the log. A higher value means a longer log in
+   * memory and at restart; a lower one writes the state more often.
    *
    * @default 8 MiB
    */

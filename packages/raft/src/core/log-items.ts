@@ -1,6 +1,6 @@
 /** The items that make up the content of a log frame. */
 import { WireError } from '../errors.ts'
-import { type LogRecord, readRecord, WIRE_BYTES_MAX, writeRecord } from '../wire.ts'
+import { type LogRecord, readRecord, SNAPSHOT_BYTES_MAX, writeRecord } from '../wire.ts'
 import { ByteReader, ByteWriter } from './bytes.ts'
 import type { LogIndex, Snapshot } from './types.ts'
 
@@ -37,7 +37,7 @@ export function encodeReference({ bytes, sum }: SnapshotReference): Uint8Array {
 /** @throws {WireError} `ERR_RAFT_WIRE` */
 export function decodeReference(encoded: Uint8Array): SnapshotReference {
   const reader = new ByteReader(encoded, REFERENCE_BYTES_MAX)
-  const reference = { bytes: reader.number(WIRE_BYTES_MAX), sum: reader.number(SUM_MAX) }
+  const reference = { bytes: reader.number(SNAPSHOT_BYTES_MAX), sum: reader.number(SUM_MAX) }
   reader.end()
   return reference
 }

@@ -2,10 +2,10 @@ import type { MonotonicMs } from '@mycelium/interface'
 import { StreamError } from '../errors.ts'
 import { WIRE_BYTES_MAX } from '../wire.ts'
 
-/** The maximum size of one chunked message: a snapshot and its header. */
-const LONG_BYTES_MAX = WIRE_BYTES_MAX + 2 ** 20
-/** The maximum total size of incomplete messages: one of the largest, plus some appends. */
-const REASSEMBLY_BYTES_MAX: number = LONG_BYTES_MAX + 64 * 2 ** 20
+/** The room in a chunked message for a snapshot's header. */
+const HEAD_BYTES_MAX = 2 ** 20
+/** The room for incomplete appends beside one snapshot of the largest size. */
+const APPENDS_BYTES_MAX = 64 * 2 ** 20
 /** How long an incomplete message is kept without receiving a chunk. */
 export const REASSEMBLY_IDLE_MS = 15_000
 
@@ -40,11 +40,14 @@ interface Partial {
 /** Reassembles chunked messages, one per sender at a time, in order and in bounded memory. */
 export class Reassembly {
   readonly #bytesMax: number
+  readonly #messageBytesMax: number
   readonly #partials = new Map<string, Partial>()
   #bytes = 0
 
-  constructor(bytesMax: number = REASSEMBLY_BYTES_MAX) {
-    this.#bytesMax = bytesMax
+  /** @param limits - the size of a snapshot's data, and the total size of incomplete messages */
+  constructor(limits: { readonly stateBytesMax?: number; readonly bytesMax?: number } = {}) {
+    this.#messageBytesMax = (limits.stateBytesMax ?? WIRE_BYTES_MAX) + HEAD_BYTES_MAX
+    this.#bytesMax = limits.bytesMax ?? this.#messageBytesMax + APPENDS_BYTES_MAX
   }
 
   /** The number of incomplete messages. */
@@ -75,7 +78,7 @@ export class Reassembly {
     }
     const length = bytes.byteLength
     const isTooMuch =
-      partial.length + length > LONG_BYTES_MAX || this.#bytes + length > this.#bytesMax
+      partial.length + length > this.#messageBytesMax || this.#bytes + length > this.#bytesMax
     if (isTooMuch) {
       this.drop(sender)
       throw new StreamError(`${length} more bytes would exceed the reassembly limit`)

@@ -4,6 +4,11 @@ import { bytesOf } from './storage.ts'
 import type { Entry, LogIndex } from './types.ts'
 
 const MIB = 2 ** 20
+/**
+ * With this many entries a snapshot is due however large it is. An entry takes some 300 bytes of
+ * heap besides its data, so a log of small entries as large as a state of 1 GiB would not fit.
+ */
+const ENTRIES_MAX = 1_000_000
 
 /** Decides when a snapshot is due, and how much of the log stays before it. */
 export class SnapshotPolicy {
@@ -39,7 +44,7 @@ export class SnapshotPolicy {
   get isDue(): boolean {
     const { snapshotEntries, snapshotBytes } = this.#config
     const isLong = this.#entries >= snapshotEntries || this.#bytes >= snapshotBytes
-    return isLong && this.#bytes >= this.#snapshotBytes
+    return isLong && (this.#bytes >= this.#snapshotBytes || this.#entries >= ENTRIES_MAX)
   }
 
   /** Resets the counters when a snapshot is started, or one of `snapshotBytes` is received. */

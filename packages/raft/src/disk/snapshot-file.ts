@@ -17,12 +17,10 @@ import {
 import { snapshotName } from '../core/log-segments.ts'
 import type { EntryId, Snapshot } from '../core/types.ts'
 import { LogCorruptError, LogIncompleteError } from '../errors.ts'
-import { WIRE_BYTES_MAX } from '../wire.ts'
+import { SNAPSHOT_BYTES_MAX } from '../wire.ts'
 import { checksum, type DiskIdentity } from './disk-format.ts'
 import { createWholeFile, openPrivateFile } from './private-files.ts'
 
-/** The largest snapshot that the core accepts. */
-const SNAPSHOT_BYTES_MAX = WIRE_BYTES_MAX
 /** The bytes read and checksummed at once, which takes about 1 ms. */
 const READ_BYTES = 4 * 2 ** 20
 
@@ -40,7 +38,7 @@ function headOf({ diskId, id }: SnapshotLocation): FileHead {
  *
  * @param chunkBytes - the size of each synchronous write. A larger one finishes sooner; a smaller
  * one delays concurrent log writes less.
- * @throws {RangeError} if the snapshot exceeds `bytesMax`, 256 MiB by default
+ * @throws {RangeError} if the snapshot exceeds `bytesMax`, 2 GiB by default
  */
 export async function writeSnapshot(
   place: SnapshotLocation,

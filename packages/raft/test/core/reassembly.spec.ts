@@ -40,12 +40,18 @@ describe('reassembly', () => {
   })
 
   it('limits the total bytes across all senders', () => {
-    const all = new Reassembly(5)
+    const all = new Reassembly({ bytesMax: 5 })
     all.add('a', chunk(0, 'abc'), 0)
     all.add('b', chunk(0, 'ab'), 0)
     expect(() => all.add('a', chunk(1, 'd'), 0)).toThrow('1 more bytes would exceed')
     expect([all.count, all.bytes]).toEqual([1, 2])
     all.add('a', chunk(0, 'abc'), 0)
+  })
+
+  it('limits one message to the size of the state and a header', () => {
+    const all = new Reassembly({ stateBytesMax: 2 })
+    all.add('a', chunk(0, 'a'.repeat(2 ** 20 + 2)), 0)
+    expect(() => all.add('a', chunk(1, 'b'), 0)).toThrow('1 more bytes would exceed')
   })
 
   it('drops a partial message that is not continued', () => {
