@@ -3,6 +3,7 @@ import type { NodeId } from '@mycelium/interface'
 import type { Coverage, Host } from '@mycelium/simulator'
 import { LeaderLink } from '../src/client/leader-link.ts'
 import { SimCaller } from './caller.ts'
+import { CounterClient } from './counter-client.ts'
 import { decodeFrame } from './frames.ts'
 import { Holder } from './holder.ts'
 import type { Judge } from './judge.ts'
@@ -25,6 +26,7 @@ export interface ClientHostDeps {
   thinkMsMax(): number
   readonly areLeasesLong: () => boolean
   readonly leasesFromMs: number
+  readonly hasExtensions: boolean
   readonly isTtlOver: () => boolean
 }
 
@@ -46,7 +48,9 @@ export class ClientHost {
     this.#holders = LEASES.map((lease) => this.#holder(deps, lease))
     this.watcher = new Watcher({ host, caller, judge, coverage, replicas })
     new KvClient({ host, caller, history, coverage, replicas, thinkMsMax: () => deps.thinkMsMax() })
-    new TtlClient({ host, caller, judge, coverage, isOver: deps.isTtlOver })
+    const timed = { host, caller, judge, coverage, isOver: deps.isTtlOver }
+    new TtlClient(timed)
+    if (deps.hasExtensions) new CounterClient(timed)
   }
 
   #leaderLink({ clock, random }: Host, coverage: Coverage): LeaderLink {

@@ -197,6 +197,7 @@ export class Cluster {
         areLeasesLong: () => this.isBackedUp,
         leasesFromMs: options.leasesFromMs,
         thinkMsMax: () => (this.isQuiet ? QUIET_THINK_MS_MAX : THINK_MS_MAX),
+        hasExtensions: options.hasExtensions,
         isTtlOver: () => this.isTtlOver,
       })
       machine.host = own

@@ -11,6 +11,7 @@ import { KV_PREFIX, LEASES_PREFIX } from '../src/constants.ts'
 import type { ChangeBatch, Command, CommandResult } from '../src/core/model.ts'
 import type { PrimaryState } from '../src/core/primary-state.ts'
 import { decodeCommand } from '../src/wire.ts'
+import { CounterJudge } from './counter-judge.ts'
 import { LeaseJudge } from './lease-judge.ts'
 import { TrueHistory } from './true-history.ts'
 import { TtlJudge } from './ttl-judge.ts'
@@ -54,6 +55,7 @@ export class Judge {
   readonly coverage: Coverage
   readonly leases: LeaseJudge
   readonly ttl: TtlJudge
+  readonly counters: CounterJudge
   readonly executions: Map<string, Execution> = new Map()
   readonly #groups = new Map<string, GroupRecord>()
 
@@ -62,6 +64,7 @@ export class Judge {
     this.coverage = deps.coverage
     this.leases = new LeaseJudge(deps)
     this.ttl = new TtlJudge(deps)
+    this.counters = new CounterJudge(deps)
   }
 
   /** Records the start of a group with this state and membership. */
@@ -120,6 +123,7 @@ export class Judge {
     const { history } = this.group(name)
     if (batch.revision <= history.newest) return
     history.made(batch)
+    this.counters.revised(batch)
     for (const { key, current } of batch.changes) {
       if (current === undefined || !key.startsWith(KV_PREFIX)) continue
       const value = textOf(current.value)
@@ -180,6 +184,9 @@ export class Judge {
     const { result, state } = seen
     switch (command.type) {
       case 'client':
+        if (result?.type === 'result') {
+          this.counters.executed(group.history, command.operation, result.result)
+        }
         return this.#executedOnce(group, command, seen.words)
       case 'restored':
         this.coverage.hit('restored')
@@ -187,10 +194,11 @@ export class Judge {
         return group.history.jumped(state.revision)
       case 'server':
         return this.#server(group, command, result)
+      case 'set-quota':
+        return this.coverage.hit('quota set')
       case 'open-session':
       case 'open-spaces':
       case 'open-extensions':
-      case 'set-quota':
       case 'expire':
       case 'compact':
         return

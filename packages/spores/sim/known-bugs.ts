@@ -19,6 +19,7 @@ export interface KnownBug {
    */
   readonly simulation?:
     | 'primary'
+    | 'store'
     | 'pair'
     | 'pair-stalls'
     | 'gossip'
@@ -36,6 +37,7 @@ export interface KnownBug {
 const SERVER = 'spores/src/core/primary-server.ts'
 const LEADER_LEASES = 'spores/src/core/leader-leases.ts'
 const LEASE_TABLE = 'lease/src/core/lease-table.ts'
+const EXTENSIONS = 'spores/src/core/extensions/leader-extensions.ts'
 const SESSIONS = 'spores/src/core/sessions.ts'
 
 export const KNOWN_BUGS: readonly KnownBug[] = [
@@ -200,5 +202,37 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     file: 'spores/src/rival-groups.ts',
     right: 'if (voter === raft.id) return isSolo',
     wrong: 'if (voter === raft.id) return true',
+  },
+  {
+    name: 'a new leader takes its own clock for the time of the store',
+    seed: 1,
+    file: EXTENSIONS,
+    right: '(this.#ports.state.extensions?.timeMs ?? 0) - now',
+    wrong: '0',
+    simulation: 'store',
+  },
+  {
+    name: 'the TTL of a key counts from the last logged time',
+    seed: 1,
+    file: EXTENSIONS,
+    right: '{ ...operation, atMs: Math.floor(now + this.#offsetMs) }',
+    wrong: 'operation',
+    simulation: 'store',
+  },
+  {
+    name: 'an increment removes the TTL of its key',
+    seed: 1,
+    file: 'spores/src/core/extensions/plan-operation.ts',
+    right: ': history.expiryOf(key)',
+    wrong: ': 0',
+    simulation: 'store',
+  },
+  {
+    name: 'a snapshot loses the TTLs of keys',
+    seed: 1,
+    file: 'spores/src/core/primary-state.ts',
+    right: 'restoreExpiries(expiries)',
+    wrong: 'restoreExpiries([])',
+    simulation: 'store',
   },
 ]

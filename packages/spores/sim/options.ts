@@ -52,6 +52,8 @@ export interface SimOptions {
   /** No fencing lease is requested before this time, so that a backup may contain none. */
   readonly leasesFromMs: number
   readonly state: PrimaryStateInit
+  /** True if the replicas and clients use the extensions of a store. */
+  readonly hasExtensions: boolean
 }
 
 const HISTORY = { revisionsMax: 12, bytesMax: 2 ** 20 }
@@ -61,7 +63,7 @@ const SESSIONS = { sessionsMax: 3, resultsOfOneMax: 3, resultsMax: 6 }
 export function chooseOptions(deps: {
   readonly random: Random
   readonly coverage: Coverage
-}): SimOptions {
+}): Omit<SimOptions, 'hasExtensions'> {
   const features = new Set(chooseSwarm(deps, FEATURES))
   const random = deps.random.fork('options')
   const coin = (): boolean => random.below(2) === 0

@@ -12,8 +12,9 @@ import assert from 'node:assert/strict'
 import { createWorld, type SimulationResult, type World } from '@mycelium/simulator'
 import { LEASE_TTL_MS_MAX } from '@mycelium/lease/core'
 import { Cluster } from './cluster.ts'
+import { TIMED_PREFIX } from './counter-judge.ts'
 import { Faults } from './faults.ts'
-import { chooseOptions } from './options.ts'
+import { chooseOptions, type SimOptions } from './options.ts'
 import { checkRivals } from './rivals.ts'
 
 export const name = 'primary'
@@ -35,8 +36,15 @@ const WATCH_LOOK_MS = 50
 const WATCH_LOOKS = 50
 
 export function simulate(seed: number): SimulationResult {
+  return simulateGroup(seed, { hasExtensions: false })
+}
+
+export function simulateGroup(
+  seed: number,
+  variant: Pick<SimOptions, 'hasExtensions'>,
+): SimulationResult {
   const world = createWorld({ seed })
-  const options = chooseOptions(world)
+  const options = { ...chooseOptions(world), ...variant }
   const cluster = new Cluster(world, options)
   const faults = new Faults(cluster)
   const run = (ms: number): void => world.clock.advanceSync(ms, { stepsMax: STEPS_MAX })
@@ -104,6 +112,9 @@ function checkAgreement(cluster: Cluster): void {
   const [leader] = leaders
   assert.ok(leader !== undefined && leader.isInCharge, `nobody in charge\n${cluster.describe()}`)
   assert.equal([...leader.state.leases()].length, 0, 'a time-to-live lease did not end')
+  const timed = leader.state.range({ prefix: TIMED_PREFIX }, { limit: 1 }).items
+  assert.equal(timed[0]?.key, undefined, 'a key with a TTL did not expire')
+  assert.equal(leader.state.quotaBytes, leader.quotaBytes, "the quota is not the leader's")
   for (const { host } of replicas) {
     const { replica } = host ?? {}
     assert.equal(replica?.group, cluster.group, `somebody is elsewhere\n${cluster.describe()}`)

@@ -19,6 +19,8 @@ import {
 } from '@mycelium/raft'
 import { RaftDriver } from '@mycelium/raft/core'
 import type { Coverage, Host } from '@mycelium/simulator'
+import { QUOTA_BYTES } from '../src/constants.ts'
+import { LeaderExtensions } from '../src/core/extensions/leader-extensions.ts'
 import { type GroupStatus, LeaderMembership, nodeOf } from '../src/core/leader-membership.ts'
 import type { CommandResult, PrimaryAnswer } from '../src/core/model.ts'
 import { type AskedRequest, PrimaryServer } from '../src/core/primary-server.ts'
@@ -58,7 +60,10 @@ export class SimReplica implements DriverPorts<CommandResult> {
   readonly group: string
   readonly raftId: RaftId
   readonly state: PrimaryState
+  /** The quota that this replica sets while it leads. */
+  readonly quotaBytes: number
   readonly #deps: SimReplicaDeps
+  readonly #extensions: LeaderExtensions | undefined
   readonly #members: LeaderMembership
   readonly #server: PrimaryServer
   readonly #switch: LeaseSwitch
@@ -81,6 +86,8 @@ export class SimReplica implements DriverPorts<CommandResult> {
     this.raftId = raftId
     const revised = (batch: Parameters<Judge['revised']>[1]): void => judge.revised(group, batch)
     this.state = new PrimaryState({ ...options.state, revised })
+    this.quotaBytes = QUOTA_BYTES + (options.hasExtensions ? random.below(3) : 0)
+    this.#extensions = options.hasExtensions ? this.#leaderExtensions() : undefined
     this.#members = this.#leaderMembership()
     this.#server = this.#primaryServer()
     this.#switch = this.#leaseSwitch()
@@ -106,6 +113,30 @@ export class SimReplica implements DriverPorts<CommandResult> {
     const { voters } = storage.membership
     if (voters.length === 1 && voters[0] === raftId) this.#driver.campaign(clock.now())
     this.#turnSoon()
+  }
+
+  /** All nodes have one version, but some probes go unanswered. */
+  #leaderExtensions(): LeaderExtensions {
+    const { clock, random } = this.#deps.host
+    return new LeaderExtensions(
+      {
+        self: nodeOf(this.raftId),
+        state: this.state,
+        replicas: (now) => this.#members.others(now),
+        peers: () => [],
+        probe: (_, settle) => {
+          const support = random.below(30) === 0 ? 'silent' : 'able'
+          clock.schedule(this.#now + random.below(50), () => settle(support))
+        },
+        propose: (command, settle) => {
+          this.#driver.propose(encodeCommand(command), ({ kind }) => {
+            settle(kind === 'forwarded' ? 'unknown' : kind)
+          })
+          this.#turnSoon()
+        },
+      },
+      { quotaBytes: this.quotaBytes },
+    )
   }
 
   #leaderMembership(): LeaderMembership {
@@ -135,7 +166,7 @@ export class SimReplica implements DriverPorts<CommandResult> {
   #primaryServer(): PrimaryServer {
     const policy = { refusal: () => undefined, membersRefusal: () => undefined }
     return new PrimaryServer(
-      { state: this.state, policy, members: this.#members },
+      { state: this.state, policy, members: this.#members, extensions: this.#extensions },
       {
         propose: (command, bytes, settle) => {
           this.#driver.propose(bytes ?? encodeCommand(command), (outcome) => {

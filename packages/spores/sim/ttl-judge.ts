@@ -7,6 +7,11 @@ import type { Coverage } from '@mycelium/simulator'
 const FAST_CLOCK = 1.005
 const ROUNDING_MS = 2
 
+/** Returns the earliest true time at which a TTL that was requested at `sentAt` may end. */
+export function earliestEndOf(sentAt: MonotonicMs, ttlMs: number): MonotonicMs {
+  return sentAt + ttlMs / FAST_CLOCK - ROUNDING_MS
+}
+
 interface Lease {
   /** The earliest true time at which the lease may expire. */
   until: MonotonicMs
@@ -43,7 +48,7 @@ export class TtlJudge {
     { sentAt, ttlMs }: { sentAt: MonotonicMs; ttlMs: number },
   ): void {
     const lease = this.#lease(group, id)
-    lease.until = Math.max(lease.until, sentAt + ttlMs / FAST_CLOCK - ROUNDING_MS)
+    lease.until = Math.max(lease.until, earliestEndOf(sentAt, ttlMs))
     this.#check(id, lease)
   }
 

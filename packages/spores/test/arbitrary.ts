@@ -76,10 +76,21 @@ export const transactionOf = (
   )
 }
 
+const keyTtl = fc.integer({ min: 1, max: 3_650 * 86_400_000 })
 const operation: fc.Arbitrary<Operation> = fc.oneof(
   fc.record({ type: fc.constant('transact'), transaction: transactionOf(anyId, anyId) }),
   fc.record({ type: fc.constant('grant'), ttlMs: fc.integer({ min: 1_000, max: 86_400_000 }) }),
   fc.record({ type: fc.constant('revoke'), leaseId: uint64 }),
+  fc.record({
+    type: fc.constant('timed-transact'),
+    transaction: transactionOf(anyId, anyId),
+    ttlMs: keyTtl,
+    atMs: number,
+  }),
+  fc.record(
+    { type: fc.constant('increment'), key, by: fc.maxSafeInteger(), ttlMs: keyTtl, atMs: number },
+    { requiredKeys: ['type', 'key', 'by', 'atMs'] },
+  ),
 )
 
 const execution = {
@@ -102,6 +113,9 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
   fc.record({ type: fc.constant('open-session'), node }),
   executionOf('client'),
   fc.record({ type: fc.constant('server'), operation }),
+  fc.record({ type: fc.constant('open-extensions') }),
+  fc.record({ type: fc.constant('set-quota'), quotaBytes: fc.nat(2 ** 30) }),
+  fc.record({ type: fc.constant('expire'), atMs: number }),
   fc.record({ type: fc.constant('compact'), revision: uint64 }),
   fc.record({ type: fc.constant('restored'), generation: fc.nat(2 ** 31 - 1) }),
 )
@@ -119,6 +133,7 @@ export const request: fc.Arbitrary<PrimaryRequest> = fc.oneof(
     },
     { requiredKeys: ['type', 'range', 'limit', 'isLinearizable'] },
   ),
+  fc.record({ type: fc.constant('extensions'), isWanted: fc.boolean() }),
   fc.record({ type: fc.constant('keep-alive'), leaseId: uint64 }),
   fc.record({ type: fc.constant('poll'), range, from: uint64, waitMs: fc.nat(60_000) }),
   fc.record({ type: fc.constant('members') }),
@@ -136,6 +151,7 @@ const result: fc.Arbitrary<OperationResult> = fc.oneof(
   fc.record({ type: fc.constant('transacted'), succeeded: fc.boolean(), revision: uint64 }),
   fc.record({ type: fc.constant('granted'), leaseId: uint64 }),
   fc.record({ type: fc.constant('revoked') }),
+  fc.record({ type: fc.constant('incremented'), value: fc.maxSafeInteger(), revision: uint64 }),
   fc.record({
     type: fc.constant('refused'),
     why: fc.oneof(
@@ -144,6 +160,7 @@ const result: fc.Arbitrary<OperationResult> = fc.oneof(
         leaseId: uint64,
       }),
       fc.record({ code: fc.constantFrom('full', 'too-large', 'leases-full', 'session-lost') }),
+      fc.record({ code: fc.constantFrom('not-integer', 'overflow') }),
     ),
   }),
 )

@@ -2,6 +2,7 @@ import { runSeeds } from '@mycelium/simulator'
 import { assertReached, shortOrLong } from '@mycelium/test-support/long-form'
 import { it } from 'vitest'
 import * as primary from '../sim/primary.sim.ts'
+import * as store from '../sim/store.sim.ts'
 
 const SEEDS = shortOrLong(4, 60)
 
@@ -37,4 +38,18 @@ const RARE = [
 it(`leases are exclusive and clients see linearizability, over ${SEEDS} fault seeds`, async () => {
   const { coverage } = await runSeeds(primary, { packageName: 'spores', seeds: SEEDS })
   assertReached(coverage, RARE)
+})
+
+it(`increments count once and no key expires early, over ${SEEDS} fault seeds`, async () => {
+  const { coverage } = await runSeeds(store, { packageName: 'spores', seeds: SEEDS })
+  assertReached(coverage, [
+    'increment: result',
+    'increment: unknown',
+    'key expired',
+    'quota set',
+    'repeated and not executed',
+    'restored a backup',
+    'snapshot sent',
+    'timed-transact: result',
+  ])
 })
