@@ -14,9 +14,9 @@ import { SporesWireError } from '../errors.ts'
 import { type Expiring, ExpiryHeap } from './extensions/expiry-heap.ts'
 import { Fifo } from './fifo.ts'
 import { isInRange, keyBytesOf, startOf } from './key-order.ts'
+import { changeOf, createVersion, itemOf, type Version, versionAt } from './key-version.ts'
 import type { ChangeBatch } from './model.ts'
 import { OrderedMap } from './ordered-map.ts'
-import { ownedBytes } from './owned-bytes.ts'
 
 /** What a revision does to one key. */
 export interface KeyEdit {
@@ -42,9 +42,9 @@ export interface HistoryImage {
   readonly revision: number
   readonly compactRevision: number
   /** The items at `compactRevision`, in key order. */
-  readonly base: readonly KeyValue[]
+  readonly base: Iterable<KeyValue> & { readonly length: number }
   /** The batches of `compactRevision` (revision 0 has none) and of every later revision. */
-  readonly batches: readonly HistoryBatch[]
+  readonly batches: Iterable<HistoryBatch>
 }
 
 export interface HistoryLimits {
@@ -52,19 +52,17 @@ export interface HistoryLimits {
   readonly bytesMax: number
 }
 
-/** A key's item from one revision on. */
-interface Version {
-  readonly since: number
-  /** Undefined if the key was deleted. */
-  readonly item: KeyValue | undefined
-}
-
-/** All versions of a key that exists, or existed after the compaction revision. */
+/** A key that exists, or existed after the compaction revision. */
 interface Slot extends Expiring {
   readonly keyBytes: number
   newest: Version
-  /** Earlier versions, oldest first. Most keys have none and share one empty list. */
-  past: Version[]
+}
+
+/** The versions that one revision has created, in key order. */
+interface StoredBatch {
+  readonly revision: number
+  readonly versions: readonly Version[]
+  readonly bytes: number
 }
 
 /**
@@ -72,16 +70,17 @@ interface Slot extends Expiring {
  * replicas must use the same, so it is part of the log's format.
  */
 const EXPIRY_BYTES = 256 * 1_024
-const NO_PAST: Version[] = []
 const LIMITS: HistoryLimits = { revisionsMax: HISTORY_REVISIONS_MAX, bytesMax: HISTORY_BYTES_MAX }
 
+type Sized = { readonly length: number }
+
 /** Returns what the quota charges for an item. */
-export function itemBytes(keyBytes: number, value: Uint8Array): number {
+export function itemBytes(keyBytes: number, value: Sized): number {
   return keyBytes + value.length + ITEM_OVERHEAD_BYTES
 }
 
 /** Returns what the history charges for a change. */
-export function changeBytes(keyBytes: number, value: Uint8Array | undefined): number {
+export function changeBytes(keyBytes: number, value: Sized | undefined): number {
   return keyBytes + (value?.length ?? 0) + CHANGE_OVERHEAD_BYTES
 }
 
@@ -89,7 +88,7 @@ export class KeyValueHistory {
   readonly #limits: HistoryLimits
   readonly #slots = new OrderedMap<Slot>()
   readonly #expiries = new ExpiryHeap<Slot>()
-  readonly #batches = new Fifo<HistoryBatch>()
+  readonly #batches = new Fifo<StoredBatch>()
   #revision = 0
   #compactRevision = 0
   #itemCount = 0
@@ -134,20 +133,17 @@ export class KeyValueHistory {
   // ---- reading
 
   get(key: string): KeyValue | undefined {
-    return this.#slots.get(key)?.newest.item
+    return itemOf(this.#slots.get(key)?.newest)
   }
 
-  /**
-   * Yields a range's items in order, as of a revision. A change invalidates the iterator.
-   *
-   * @throws {RangeError} if the revision is compacted or in the future
-   */
-  *items(range: KeyRange, revision: number = this.#revision): Generator<KeyValue, void, void> {
-    this.#checkRevision(revision)
-    for (const slot of this.#slotsIn(range)) {
-      const item = versionAt(slot, revision)
-      if (item !== undefined) yield item
-    }
+  /** Returns the size of a key's current value, or undefined if the key does not exist. */
+  valueBytesOf(key: string): number | undefined {
+    return this.#slots.get(key)?.newest.value?.length
+  }
+
+  /** Yields the current keys of a range in order. A change invalidates the iterator. */
+  *keys(range: KeyRange): Generator<string, void, void> {
+    for (const { key, newest } of this.#slotsIn(range)) if (newest.value !== undefined) yield key
   }
 
   *#slotsIn(range: KeyRange): Generator<Slot, void, void> {
@@ -178,7 +174,7 @@ export class KeyValueHistory {
     let bytes = 0
     this.#checkRevision(revision)
     for (const slot of this.#slotsIn(range)) {
-      const item = versionAt(slot, revision)
+      const item = itemOf(versionAt(slot.newest, revision))
       if (item === undefined) continue
       bytes += slot.keyBytes + item.value.length
       if (items.length >= limit || (bytes > bytesMax && items.length > 0)) {
@@ -190,12 +186,12 @@ export class KeyValueHistory {
   }
 
   /**
-   * Returns a revision's changes in key order.
+   * Returns the keys that a revision changed, in order.
    * @throws {RangeError} if it is compacted or in the future
    */
-  changesOf(revision: number): HistoryBatch['changes'] {
+  changedKeys(revision: number): readonly string[] {
     this.#checkRevision(revision)
-    return this.#batches.at(revision - this.#batchesFrom)?.changes ?? []
+    return this.#batches.at(revision - this.#batchesFrom)?.versions.map(({ key }) => key) ?? []
   }
 
   /**
@@ -214,15 +210,13 @@ export class KeyValueHistory {
     const batches: ChangeBatch[] = []
     let bytes = 0
     for (let at = Math.max(from, this.#batchesFrom); at <= this.#revision; at++) {
-      const { revision, changes: all } = this.#batches.at(at - this.#batchesFrom) as HistoryBatch
-      const changes = all.filter(({ key }) => isInRange(range, key))
-      if (changes.length === 0) continue
-      for (const { key, current } of changes) {
-        bytes += changeBytes(keyBytesOf(key), current?.value)
-      }
+      const { versions } = this.#batches.at(at - this.#batchesFrom) as StoredBatch
+      const found = versions.filter(({ key }) => isInRange(range, key))
+      if (found.length === 0) continue
+      for (const { key, value } of found) bytes += changeBytes(keyBytesOf(key), value)
       const isFull = batches.length >= CHANGE_BATCHES_MAX || bytes > RANGE_BYTES_MAX
       if (isFull && batches.length > 0) return { batches, next: at }
-      batches.push({ revision, changes })
+      batches.push({ revision: BigInt(at), changes: found.map(changeOf) })
     }
     return { batches, next: this.#revision + 1 }
   }
@@ -244,29 +238,24 @@ export class KeyValueHistory {
   /**
    * Creates a revision.
    * @param edits - at least one, in key order, with each key once
+   * @returns a function that returns its changes
    */
-  commit(edits: readonly KeyEdit[]): HistoryBatch {
-    const since = ++this.#revision
-    const revision = BigInt(since)
+  commit(edits: readonly KeyEdit[]): () => HistoryBatch {
+    const revision = ++this.#revision
     let bytes = 0
-    const changes = edits.map((edit) => {
-      const { key, keyBytes, value, isNew } = edit
-      const slot = this.#slots.get(key)
-      const createRevision = (isNew ? undefined : slot?.newest.item?.createRevision) ?? revision
-      const item = value && {
-        key,
-        value: ownedBytes(value),
-        createRevision,
-        modRevision: revision,
-      }
-      this.#set(edit, slot, { since, item })
-      bytes += changeBytes(keyBytes, value)
-      return item === undefined ? { key } : { key, current: item }
+    const versions = edits.map((edit) => {
+      const slot = this.#slots.get(edit.key)
+      const isKept = !edit.isNew && slot?.newest.value !== undefined
+      bytes += changeBytes(edit.keyBytes, edit.value)
+      return this.#set(edit, slot, {
+        since: revision,
+        created: isKept ? slot.newest.created : revision,
+      })
     })
-    const batch = { revision, changes, bytes }
+    const batch = { revision, versions, bytes }
     this.#pushBatch(batch)
     this.#forgetOldest()
-    return batch
+    return () => batchOf(batch)
   }
 
   /** Compacts to the limits. Replicas have equal logs and limits, so they all compact alike. */
@@ -280,28 +269,30 @@ export class KeyValueHistory {
     }
   }
 
-  #set({ key, keyBytes, expiresAt = 0 }: KeyEdit, slot: Slot | undefined, newest: Version): void {
-    const before = slot?.newest.item
-    if (before !== undefined) this.#count(-1, keyBytes, before)
-    if (newest.item !== undefined) this.#count(1, keyBytes, newest.item)
+  #set(
+    { key, keyBytes, value, expiresAt = 0 }: Omit<KeyEdit, 'isNew'>,
+    slot: Slot | undefined,
+    revisions: Pick<Version, 'since' | 'created'>,
+  ): Version {
+    // The versions of a key share one string.
+    const newest = createVersion({ key: slot?.key ?? key, value }, revisions, slot?.newest)
+    this.#count(-1, keyBytes, slot?.newest.value)
+    this.#count(1, keyBytes, value)
     this.#versionCount++
-    if (slot === undefined) {
-      const added = { key, keyBytes, newest, past: NO_PAST, expiresAt: 0, heapIndex: 0 }
-      this.#slots.add(key, added)
-      return this.#expiries.set(added, expiresAt)
-    }
-    this.#expiries.set(slot, expiresAt)
-    if (slot.past === NO_PAST) slot.past = [slot.newest]
-    else slot.past.push(slot.newest)
-    slot.newest = newest
+    const own = slot ?? { key, keyBytes, newest, expiresAt: 0, heapIndex: 0 }
+    if (slot === undefined) this.#slots.add(key, own)
+    own.newest = newest
+    this.#expiries.set(own, expiresAt)
+    return newest
   }
 
-  #count(sign: 1 | -1, keyBytes: number, { value }: KeyValue): void {
+  #count(sign: 1 | -1, keyBytes: number, value: Sized | undefined): void {
+    if (value === undefined) return
     this.#itemCount += sign
     this.#stateBytes += sign * itemBytes(keyBytes, value)
   }
 
-  #pushBatch(batch: HistoryBatch): void {
+  #pushBatch(batch: StoredBatch): void {
     this.#batches.push(batch)
     this.#historyBytes += batch.bytes
   }
@@ -313,7 +304,7 @@ export class KeyValueHistory {
       // Revision 0 has no batch.
       if (this.#compactRevision > 0) this.#historyBytes -= this.#batches.shift()?.bytes ?? 0
       this.#compactRevision++
-      for (const { key } of this.#batches.at(0)?.changes ?? []) this.#forgetPast(key)
+      for (const version of this.#batches.at(0)?.versions ?? []) this.#forgetBefore(version)
     }
   }
 
@@ -324,33 +315,17 @@ export class KeyValueHistory {
     this.#historyBytes = 0
     this.#revision = revision
     this.#compactRevision = revision
-    this.#pushBatch({ revision: BigInt(revision), changes: [], bytes: 0 })
+    this.#pushBatch({ revision, versions: [], bytes: 0 })
   }
 
-  /** Drops a key's versions that were replaced at or before the compaction revision. */
-  #forgetPast(key: string): void {
-    const slot = this.#slots.get(key)
-    if (slot === undefined) return
-    const { past, newest } = slot
-    while (past.length > 0 && (past[1] ?? newest).since <= this.#compactRevision) {
-      past.shift()
-      this.#versionCount--
-    }
+  /** Drops what a version of the compaction revision has replaced. */
+  #forgetBefore(version: Version): void {
+    if (version.previous?.value !== undefined) this.#versionCount--
+    version.previous = undefined
+    if (version.value !== undefined) return
     // A leading tombstone is redundant, and a restored snapshot does not have it either.
-    const [oldest] = past
-    if (
-      oldest !== undefined &&
-      oldest.item === undefined &&
-      oldest.since <= this.#compactRevision
-    ) {
-      past.shift()
-      this.#versionCount--
-    }
-    if (past.length > 0) return
-    slot.past = NO_PAST
-    if (newest.item !== undefined || newest.since > this.#compactRevision) return
-    this.#slots.delete(key)
     this.#versionCount--
+    if (this.#slots.get(version.key)?.newest === version) this.#slots.delete(version.key)
   }
 
   // ---- TTLs
@@ -392,23 +367,23 @@ export class KeyValueHistory {
   }
 
   #currentSlots(): Slot[] {
-    return [...this.#slots.values()].filter(({ newest }) => newest.item !== undefined)
+    return [...this.#slots.values()].filter(({ newest }) => newest.value !== undefined)
   }
 
   // ---- snapshots
 
   /** Captures references to the whole store. Later changes do not affect the image. */
   capture(): HistoryImage {
-    const base: KeyValue[] = []
-    for (const slot of this.#slots.values()) {
-      const item = versionAt(slot, this.#compactRevision)
-      if (item !== undefined) base.push(item)
+    const base: Version[] = []
+    for (const { newest } of this.#slots.values()) {
+      const version = versionAt(newest, this.#compactRevision)
+      if (version?.value !== undefined) base.push(version)
     }
     return {
       revision: this.#revision,
       compactRevision: this.#compactRevision,
-      base,
-      batches: this.#batches.toArray(),
+      base: mapLazily(base, (version) => itemOf(version) as KeyValue),
+      batches: mapLazily(this.#batches.toArray(), batchOf),
     }
   }
 
@@ -420,35 +395,39 @@ export class KeyValueHistory {
     const history = new KeyValueHistory(limits)
     history.#revision = image.revision
     history.#compactRevision = image.compactRevision
-    for (const item of image.base) {
-      const keyBytes = keyBytesOf(item.key)
-      history.#set({ ...item, keyBytes, isNew: false }, undefined, {
-        since: Number(item.modRevision),
-        item,
+    for (const item of image.base) history.#restore(item.key, item, Number(item.modRevision))
+    for (const { revision: at, changes, bytes } of image.batches) {
+      const revision = Number(at)
+      const versions = changes.map(({ key, current }) => {
+        if (revision > image.compactRevision) return history.#restore(key, current, revision)
+        // What the compaction revision has put is in the base.
+        const revisions = { since: revision, created: 0 }
+        return history.#slots.get(key)?.newest ?? createVersion({ key }, revisions, undefined)
       })
-    }
-    for (const batch of image.batches) {
-      history.#pushBatch(batch)
-      const since = Number(batch.revision)
-      if (since <= image.compactRevision) continue
-      for (const { key, current: item } of batch.changes) {
-        const edit = { key, keyBytes: keyBytesOf(key), value: item?.value, isNew: false }
-        history.#set(edit, history.#slots.get(key), { since, item })
-      }
+      history.#pushBatch({ revision, versions, bytes })
     }
     return history
   }
+
+  #restore(key: string, item: KeyValue | undefined, since: number): Version {
+    const edit = { key, keyBytes: keyBytesOf(key), value: item?.value }
+    const created = Number(item?.createRevision ?? 0)
+    return this.#set(edit, this.#slots.get(key), { since, created })
+  }
 }
 
-/** Returns a key's item at a revision. */
-function versionAt({ newest, past }: Slot, revision: number): KeyValue | undefined {
-  if (newest.since <= revision) return newest.item
-  let low = 0
-  let high = past.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if ((past[middle] as Version).since <= revision) low = middle + 1
-    else high = middle
+function batchOf({ revision, versions, bytes }: StoredBatch): HistoryBatch {
+  return { revision: BigInt(revision), changes: versions.map(changeOf), bytes }
+}
+
+function mapLazily<From, To>(
+  list: readonly From[],
+  map: (one: From) => To,
+): Iterable<To> & { readonly length: number } {
+  return {
+    length: list.length,
+    *[Symbol.iterator]() {
+      for (const one of list) yield map(one)
+    },
   }
-  return past[low - 1]?.item
 }

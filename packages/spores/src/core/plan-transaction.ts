@@ -89,7 +89,8 @@ class Draft {
     }
     const before = this.#edits.get(key)
     // A key that was deleted earlier in this transaction is created anew.
-    const isNew = before === undefined ? this.#history.get(key) === undefined : isBorn(before)
+    const isNew =
+      before === undefined ? this.#history.valueBytesOf(key) === undefined : isBorn(before)
     const keyBytes = keyBytesOf(key)
     this.#bytes += changeBytes(keyBytes, value)
     this.#edits.set(key, { key, keyBytes, value, isNew, leaseId })
@@ -104,7 +105,7 @@ class Draft {
   }
 
   *#keysIn(range: KeyRange): Generator<string, void, void> {
-    for (const { key } of this.#history.items(range)) yield key
+    yield* this.#history.keys(range)
     for (const key of this.#putKeys) if (isInRange(range, key)) yield key
   }
 
@@ -113,7 +114,8 @@ class Draft {
     const edits: PlannedEdit[] = []
     for (const edit of this.#edits.values()) {
       // Skip a key that did not exist and was put and then deleted.
-      if (edit.value !== undefined || this.#history.get(edit.key) !== undefined) edits.push(edit)
+      if (edit.value !== undefined || this.#history.valueBytesOf(edit.key) !== undefined)
+        edits.push(edit)
     }
     return edits.length > 1 ? edits.sort((a, b) => compareKeys(a.key, b.key)) : edits
   }
@@ -133,9 +135,9 @@ function refusal(
   let growth = 0
   const attachedBytes = new Map<LeaseId, number>()
   for (const { key, keyBytes, value, leaseId } of edits) {
-    const before = history.get(key)
+    const length = history.valueBytesOf(key)
     growth += value === undefined ? 0 : itemBytes(keyBytes, value)
-    growth -= before === undefined ? 0 : itemBytes(keyBytes, before.value)
+    growth -= length === undefined ? 0 : itemBytes(keyBytes, { length })
     if (leaseId !== undefined && leases.leaseOf(key) !== leaseId) {
       attachedBytes.set(
         leaseId,

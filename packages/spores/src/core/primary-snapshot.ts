@@ -31,7 +31,6 @@ import {
   writeResult,
   writeValue,
 } from './operation-codec.ts'
-import { ownedBytes } from './owned-bytes.ts'
 import type { SessionImage } from './sessions.ts'
 import { readSpaces, writeSpaces } from './spaces/image-codec.ts'
 import type { SpacesImage } from './spaces/spaces.ts'
@@ -82,7 +81,7 @@ export function* encodeSnapshot(image: PrimaryImage): PartGenerator {
 }
 
 class Parts {
-  writer: ByteWriter
+  readonly writer: ByteWriter
 
   constructor() {
     this.writer = new ByteWriter(2 * SNAPSHOT_PART_BYTES)
@@ -92,7 +91,7 @@ class Parts {
   *take(): PartGenerator {
     if (this.writer.length < SNAPSHOT_PART_BYTES) return
     yield this.writer.result
-    this.writer = new ByteWriter(2 * SNAPSHOT_PART_BYTES)
+    this.writer.clear()
   }
 }
 
@@ -153,7 +152,7 @@ function* writeSessions(parts: Parts, sessions: readonly SessionImage[]): PartGe
 // ---- reading
 
 /**
- * Decodes a snapshot. A value that makes up most of the input is a view of it.
+ * Decodes a snapshot. The values of its history are views of the input.
  *
  * @throws {SporesWireError} `ERR_SPORES_WIRE` if the bytes are of another version or no snapshot
  */
@@ -183,7 +182,7 @@ export function decodeSnapshot(bytes: Uint8Array): PrimaryImage {
 function readHistory(reader: ByteReader): HistoryImage {
   const revision = reader.number()
   const compactRevision = reader.number(revision)
-  const base = reader.list(SNAPSHOT_BYTES_MAX, () => readOwnedItem(reader))
+  const base = reader.list(SNAPSHOT_BYTES_MAX, () => readItem(reader))
   checkAscending(base, (one, other) => compareKeys(one.key, other.key))
   if (base.some(({ modRevision }) => modRevision > compactRevision)) {
     throw new WireError('the base has an item of a later revision')
@@ -197,11 +196,6 @@ function readHistory(reader: ByteReader): HistoryImage {
   return { revision, compactRevision, base, batches }
 }
 
-function readOwnedItem(reader: ByteReader): KeyValue {
-  const item = readItem(reader)
-  return { ...item, value: ownedBytes(item.value) }
-}
-
 /**
  * Reads the batch of the compaction revision, whose puts must be exactly the base's items of that
  * revision. It may be the empty revision at which a restore continued.
@@ -211,20 +205,17 @@ function readFirstBatch(
   compactRevision: number,
   base: readonly KeyValue[],
 ): HistoryBatch {
-  const baseByKey = new Map(base.map((item) => [item.key, item]))
-  const current = (key: string): KeyValue | undefined => {
-    const item = baseByKey.get(key)
-    return item?.modRevision === BigInt(compactRevision) ? item : undefined
-  }
+  const revision = BigInt(compactRevision)
+  const put = base.filter(({ modRevision }) => modRevision === revision)
+  const putByKey = new Map(put.map((item) => [item.key, item]))
   const batch = readBatch(reader, compactRevision, (key) => {
-    const item = current(key)
+    const item = putByKey.get(key)
     if (item === undefined) throw new WireError('a change has no value')
     return item
   })
-  const puts = base.filter(({ modRevision }) => modRevision === batch.revision).length
-  const deleted = batch.changes.filter((change) => change.current === undefined)
-  if (puts !== batch.changes.length - deleted.length) throw new WireError('a change is missing')
-  if (deleted.some(({ key }) => baseByKey.has(key)))
+  const deleted = new Set(batch.changes.flatMap(({ key, current }) => (current ? [] : key)))
+  if (put.length !== batch.changes.length - deleted.size) throw new WireError('a change is missing')
+  if (deleted.size > 0 && base.some(({ key }) => deleted.has(key)))
     throw new WireError('a deleted key is in the base')
   return batch
 }

@@ -196,9 +196,9 @@ export class PrimaryState {
 
   #commit(edits: readonly PlannedEdit[]): void {
     if (edits.length === 0) return
-    const batch = this.#history.commit(edits)
+    const changes = this.#history.commit(edits)
     for (const { key, keyBytes, leaseId } of edits) this.#leases.attach(key, keyBytes, leaseId)
-    this.#init.revised?.(batch)
+    this.#init.revised?.(changes())
   }
 
   #grant(ttlMs: number, node: NodeId | undefined): OperationResult {
@@ -327,7 +327,7 @@ export class PrimaryState {
    * @throws {RangeError} if it is compacted or in the future
    */
   changedKeys(revision: Revision): readonly string[] {
-    return this.#history.changesOf(Number(revision)).map(({ key }) => key)
+    return this.#history.changedKeys(Number(revision))
   }
 
   /** Returns the TTL leases with their TTLs in milliseconds, ordered by id. */
