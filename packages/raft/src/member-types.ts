@@ -186,6 +186,8 @@ export interface RaftMember<Result> extends Startable, TypedEvents<RaftMemberEve
   transferLeadership(to: RaftId): void
   /** Sends the commit index at once to a node that waits for the entry being applied. */
   tellCommit?(node: NodeId): void
+  /** Makes a snapshot due after the entries that are being applied, however short the log is. */
+  requestSnapshot?(): void
   /**
    * Reports that a node seems to be down, although its connection has not ended. If it is the
    * leader, this member campaigns early, and wins only if a majority has lost the leader too.

@@ -451,6 +451,10 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     this.#driver?.notices.hurry((id) => nodeOf(id) === node)
   }
 
+  requestSnapshot(): void {
+    this.#driver?.snapshots.request()
+  }
+
   campaign(): void {
     this.#act((driver, now) => driver.campaign(now))
   }

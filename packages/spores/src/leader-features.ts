@@ -45,6 +45,7 @@ export function createLeaderFeatures(
     propose,
     confirm: (settle) => raft.whenReadable((outcome) => settle(outcome === 'readable')),
   })
+  if (init !== undefined) snapshotOnceExtended(raft)
   const ports = { self: transport.self, state, replicas, peers: () => transport.peers(), propose }
   const extensions =
     init && probeExtensions && new LeaderExtensions({ ...ports, probe: probeExtensions }, init)
@@ -53,4 +54,18 @@ export function createLeaderFeatures(
     extensions,
     admits: (node, now) => spaces.admits(node, now) && (extensions?.admits(node, now) ?? true),
   }
+}
+
+/**
+ * An older version would skip the entries of the extensions without an error, and serve a wrong
+ * state. It refuses their snapshot, so one is taken as soon as they are enabled.
+ */
+function snapshotOnceExtended(raft: RaftMember<CommandResult>): void {
+  const [opening] = encodeCommand({ type: 'open-extensions' })
+  raft.observe({
+    applied: (entry) => {
+      const isOpening = entry.kind === 'normal' && entry.data[0] === opening
+      if (isOpening) raft.requestSnapshot?.()
+    },
+  })
 }

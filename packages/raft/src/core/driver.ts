@@ -76,7 +76,8 @@ export class RaftDriver<Result> {
   readonly notices: CommitNotices = new CommitNotices()
   readonly #proposals: ProposalQueue<Result>
   readonly #reads: ReadRounds
-  readonly #policy: SnapshotPolicy
+  /** @hidden */
+  readonly snapshots: SnapshotPolicy
   readonly #failover: Failover
   readonly #writes: WriteQueue
   readonly #disk: DiskWatch
@@ -127,7 +128,7 @@ export class RaftDriver<Result> {
     this.#writes = new WriteQueue(ports)
     this.#disk = new DiskWatch(node)
     const snapshot = storage.snapshot()
-    this.#policy = new SnapshotPolicy(init, snapshot?.data.byteLength ?? 0)
+    this.snapshots = new SnapshotPolicy(init, snapshot?.data.byteLength ?? 0)
     this.#applied = snapshot?.id ?? { term: 0, index: 0 }
     this.#membership = storage.membership
     const { role, leader, term } = node
@@ -380,7 +381,7 @@ export class RaftDriver<Result> {
       this.#machine.restore(data, id)
       this.#storage.releaseData()
       this.#applied = id
-      this.#policy.begun(data.byteLength)
+      this.snapshots.begun(data.byteLength)
       this.#ports.restored(id)
       this.#switch(membership)
     }
@@ -430,7 +431,7 @@ export class RaftDriver<Result> {
     if (entry.kind === 'change') return this.#applyChange(entry)
     const result = entry.data.byteLength > 0 ? this.#machine.apply(entry) : undefined
     this.#applied = { term, index }
-    this.#policy.applied(entry)
+    this.snapshots.applied(entry)
     this.#ports.applied(entry, result)
     this.#proposals.applied(entry, result)
   }
@@ -447,7 +448,7 @@ export class RaftDriver<Result> {
       refusal = error
     }
     this.#applied = { term, index }
-    this.#policy.applied(entry)
+    this.snapshots.applied(entry)
     this.#ports.applied(entry, undefined)
     if (membership !== undefined) this.#switch(membership)
     // Otherwise a restart would use the previous voters, which may be gone for good.
@@ -458,15 +459,15 @@ export class RaftDriver<Result> {
   // ---- snapshots
 
   #saveIfDue(): void {
-    if (this.#saving !== undefined || !this.#policy.isDue) return
+    if (this.#saving !== undefined || !this.snapshots.isDue) return
     // An entry may be applied before it is durable: without `isAsync`, or at a leader.
     const id = this.#applied
     if (this.#storage.lastIndex < id.index) return
     const saving = { id, membership: this.#membership, isDone: false }
     this.#saving = saving
-    this.#keepFrom = this.#policy.keepFrom(this.#storage, id.index)
-    this.#policy.begun()
-    const parts = this.#policy.measured(startEagerly(this.#machine.capture()))
+    this.#keepFrom = this.snapshots.keepFrom(this.#storage, id.index)
+    this.snapshots.begun()
+    const parts = this.snapshots.measured(startEagerly(this.#machine.capture()))
     const { membership } = saving
     this.#ports.saveSnapshot({ id, membership, parts }, this.#keepFrom, () => {
       saving.isDone = true

@@ -15,6 +15,7 @@ export class SnapshotPolicy {
   readonly #config: Required<SnapshotInit>
   #entries = 0
   #bytes = 0
+  #isRequested = false
   /** The size of the last snapshot. */
   #snapshotBytes: number
 
@@ -41,7 +42,13 @@ export class SnapshotPolicy {
     this.#bytes += bytesOf(entry)
   }
 
+  /** Makes a snapshot due, however short the log is. */
+  request(): void {
+    this.#isRequested = true
+  }
+
   get isDue(): boolean {
+    if (this.#isRequested) return true
     const { snapshotEntries, snapshotBytes } = this.#config
     const isLong = this.#entries >= snapshotEntries || this.#bytes >= snapshotBytes
     return isLong && (this.#bytes >= this.#snapshotBytes || this.#entries >= ENTRIES_MAX)
@@ -49,6 +56,7 @@ export class SnapshotPolicy {
 
   /** Resets the counters when a snapshot is started, or one of `snapshotBytes` is received. */
   begun(snapshotBytes: number = this.#snapshotBytes): void {
+    this.#isRequested = false
     this.#entries = 0
     this.#bytes = 0
     this.#snapshotBytes = snapshotBytes
