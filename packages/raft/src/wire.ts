@@ -124,7 +124,8 @@ export function encodeMessage(message: Message): Uint8Array {
   writeName(writer, message.to)
   writer.number(message.term)
   writeBody(writer, message)
-  return writer.result
+  // The buffer of an append has little spare room, so a copy would only double the garbage.
+  return message.type === 'append' ? writer.view : writer.result
 }
 
 function writeBody(writer: ByteWriter, message: Message): void {

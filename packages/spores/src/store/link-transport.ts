@@ -12,7 +12,7 @@ import {
 } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
-import type { LinkFrame } from './link-wire.ts'
+import { lengthOf, type LinkFrame, partsOf, type Payload } from './link-wire.ts'
 import type { MemberLink } from './member-link.ts'
 
 /** The timeout of a request without a signal, as the contract gives it. */
@@ -158,8 +158,8 @@ export class LinkTransport extends TypedTarget<MessageTransportEvents> implement
     const gone = new AbortController()
     this.#handling.set(link, handling.set(id, gone))
     try {
-      const response = joined(await this.#handler(link.peer, message, { signal: gone.signal }))
-      if (response.length > this.messageBytesMax) refuse('ERR_TRANSPORT_ANSWER_TOO_LONG')
+      const response = partsOf(await this.#handler(link.peer, message, { signal: gone.signal }))
+      if (lengthOf(response) > this.messageBytesMax) refuse('ERR_TRANSPORT_ANSWER_TOO_LONG')
       else this.#send(link, 'response', id, response)
     } catch (error) {
       const code = (error as { readonly code?: unknown } | undefined)?.code
@@ -169,18 +169,15 @@ export class LinkTransport extends TypedTarget<MessageTransportEvents> implement
     }
   }
 
-  #send(link: MemberLink, kind: LinkFrame['kind'], id: number, payload: Uint8Array): void {
+  #send(link: MemberLink, kind: LinkFrame['kind'], id: number, payload: Payload): void {
     link.send({ kind, id, transport: this.#init.name, payload })
   }
 
-  #checked(message: Bytes): Uint8Array {
-    const bytes = joined(message)
-    if (bytes.length <= this.messageBytesMax) return bytes
+  #checked(message: Bytes): Payload {
+    const parts = partsOf(message)
+    const length = lengthOf(parts)
+    if (length <= this.messageBytesMax) return parts
     const limit = `at most ${this.messageBytesMax} bytes`
-    throw new RangeError(`message must have ${limit}, got ${bytes.length}`)
+    throw new RangeError(`message must have ${limit}, got ${length}`)
   }
-}
-
-function joined(bytes: Bytes): Uint8Array {
-  return bytes instanceof Uint8Array ? bytes : Buffer.concat([...bytes])
 }

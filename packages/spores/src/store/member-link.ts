@@ -1,6 +1,11 @@
 /** One channel of a member to another or to a client, with the requests that are open on it. */
 import type { BulkChannel, NodeId } from '@mycelium/interface'
-import { decodeLinkFrame, encodeLinkFrame, type LinkFrame } from './link-wire.ts'
+import {
+  decodeLinkFrame,
+  encodeLinkFrame,
+  type LinkFrame,
+  type OutgoingFrame,
+} from './link-wire.ts'
 
 /** The most bytes that a peer may leave unacknowledged before messages and requests are dropped. */
 const QUEUE_BYTES_MAX = 16 * 2 ** 20
@@ -40,7 +45,7 @@ export class MemberLink {
   }
 
   /** Queues a frame. If that fails, the link ends, and `read` reports why. */
-  send(frame: LinkFrame): void {
+  send(frame: OutgoingFrame): void {
     const bytes = encodeLinkFrame(frame)
     const cost = bytes.length + FRAME_OVERHEAD_BYTES
     this.#queuedBytes += cost
