@@ -259,7 +259,10 @@ export class Replica implements LocalServer, AsyncDisposable {
       ...(this.witnesses && { thirdVoter: this.witnesses }),
       ...(nextTurn && { nextTurn }),
     }
-    const limits = { ...snapshots, ...(extensions && { stateBytesMax: EXTENDED_SNAPSHOT_BYTES_MAX }) }
+    const limits = {
+      ...snapshots,
+      ...(extensions && { stateBytesMax: EXTENDED_SNAPSHOT_BYTES_MAX }),
+    }
     return createRaftMember(
       { clock, random, logger, transport, mayTakePart, log, machine: this.state, ...more },
       { group, tickMs, electionTicks, leaderAppliesUnstable: true, ...limits },

@@ -1,8 +1,8 @@
 /** A member of a store, of the version whose entry point is given. It runs its parent's calls. */
-import type { StoreOptions } from '../../src/index.ts'
+import type { openStore as open, StoreOptions } from '../../src/index.ts'
 
 const [entry = '', options = ''] = process.argv.slice(2)
-const { openStore } = (await import(entry)) as typeof import('../../src/index.ts')
+const { openStore } = (await import(entry)) as { readonly openStore: typeof open }
 const store = await openStore(JSON.parse(options) as StoreOptions)
 const calls = store as unknown as Record<string, (...args: unknown[]) => unknown>
 
