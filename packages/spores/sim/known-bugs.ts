@@ -204,11 +204,11 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     wrong: 'if (voter === raft.id) return true',
   },
   {
-    name: 'a new leader takes its own clock for the time of the store',
+    name: 'a new leader adds its uptime to the time of the store',
     seed: 1,
     file: EXTENSIONS,
     right: '(this.#ports.state.extensions?.timeMs ?? 0) - now',
-    wrong: '0',
+    wrong: 'this.#ports.state.extensions?.timeMs ?? 0',
     simulation: 'store',
   },
   {
@@ -229,7 +229,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a snapshot loses the TTLs of keys',
-    seed: 1,
+    seed: 2,
     file: 'spores/src/core/primary-state.ts',
     right: 'restoreExpiries(expiries)',
     wrong: 'restoreExpiries([])',
