@@ -205,7 +205,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a new leader adds its uptime to the time of the store',
-    seed: 1,
+    seed: 4,
     file: EXTENSIONS,
     right: '(this.#ports.state.extensions?.timeMs ?? 0) - now',
     wrong: 'this.#ports.state.extensions?.timeMs ?? 0',
