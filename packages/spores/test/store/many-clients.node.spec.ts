@@ -6,8 +6,8 @@ import type { StoreClient } from '../../src/index.ts'
 import { createStoreKit } from './store-kit.ts'
 
 const CLIENTS = 1_000
-/** How many clients connect at once. */
-const WAVE = 50
+/** How many clients connect at once. They share one core, and a handshake may take only 5 s. */
+const WAVE = 4
 /** The calls wait 10 s, which a thousand clients on a busy machine may not get. */
 const INTERRUPTIONS = /^ERR_(KV|LEASE)_UNAVAILABLE$|^ERR_KV_OUTCOME_UNKNOWN$/
 
