@@ -1,5 +1,5 @@
 /** Places and creates the volume that `Storage.open` finds missing. */
-import { checkRange, type Clock, type NodeId } from '@mycelium/interface'
+import { checkRange, type NodeId } from '@mycelium/interface'
 import { checkOptions, type Shape } from '@mycelium/interface/arguments'
 import { pause } from '@mycelium/interface/system'
 import { COPIES_MAX, RETRY_MS } from './constants.ts'
@@ -25,7 +25,7 @@ export interface NewVolumePlan {
   readonly spec: VolumeSpec & { readonly copiesMin: number }
   readonly replicas: number
   readonly members: readonly NodeId[]
-  readonly clock: Clock
+  readonly cluster: StorageCluster
 }
 
 /** @throws {TypeError | RangeError | StoragePlacementError} */
@@ -49,7 +49,7 @@ export function planNewVolume(
     spec: { sizeBytes: create.sizeBytes, copiesMin, ...(key && { key }) },
     replicas,
     members: [...members.slice(own), ...members.slice(0, own)],
-    clock: cluster.clock,
+    cluster,
   }
 }
 
@@ -59,17 +59,22 @@ export function planNewVolume(
  */
 export async function createIfMissing(
   deps: OperationDeps,
-  { id, spec, replicas, members, clock }: NewVolumePlan & { readonly id: string },
+  { id, spec, replicas, members, cluster }: NewVolumePlan & { readonly id: string },
   signal: AbortSignal,
 ): Promise<void> {
+  const { clock } = cluster
   const began = clock.now()
   /** The members that have failed, the latest last. */
   let failed: readonly NodeId[] = []
   for (; ; await pause(RETRY_MS, signal, clock)) {
-    const others = members.filter((node) => !failed.includes(node))
-    const chosen = [...others, ...failed].slice(0, replicas)
-    const count = clock.now() < began + COMPLETE_MS ? replicas : others.length
-    const on = chosen.slice(0, Math.max(count, spec.copiesMin))
+    const connected = [cluster.self, ...(cluster.peers?.() ?? members)]
+    const isEarly = clock.now() < began + COMPLETE_MS
+    const reached = members.filter((node) => connected.includes(node))
+    if (isEarly && reached.length < replicas) continue
+    const able = reached.filter((node) => !failed.includes(node))
+    const untried = members.filter((node) => !able.includes(node) && !failed.includes(node))
+    const chosen = [...able, ...untried, ...failed].slice(0, replicas)
+    const on = chosen.slice(0, Math.max(isEarly ? replicas : able.length, spec.copiesMin))
     try {
       return await createVolume(deps, { id, spec, on, absent: chosen.slice(on.length) }, signal)
     } catch (error) {
