@@ -214,7 +214,7 @@ class MemberStorage implements Storage {
     // A member with a wrong key learns of it now, and not when it has to take over.
     blockKeyOf(id, record, key ?? undefined)
     if (create && create.sizeBytes > record.sizeBytes) {
-      const text = `volume ${id} exists with ${record.sizeBytes} bytes, which create does not change`
+      const text = `volume ${id} has ${record.sizeBytes} bytes, which create does not change`
       warnOnce('MYCELIUM_MISUSE', `${text}: call volume.resize(${create.sizeBytes})`)
     }
     const lease = await engine.acquire(id, { ttlMs: ttlMs ?? TTL_MS, wait: wait ?? true, signal })

@@ -27,7 +27,8 @@ async function createMembers(count: number) {
   const stop = async (index: number): Promise<void> => {
     const member = running.get(index)
     running.delete(index)
-    await member?.storage.close().finally(() => member.cluster.close())
+    await using _cluster = member?.cluster
+    await member?.storage.close()
   }
   const start = async (index: number, list: readonly number[] = [0, 1, 2]): Promise<Member> => {
     const directory = join(root, String(index))
