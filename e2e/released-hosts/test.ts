@@ -8,7 +8,11 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { shortOrLong } from '../../test-support/long-form.ts'
 import { requireRoot } from '../stock/isolation.ts'
-import { buildRelease, releasedCommits, whyNoReleases } from '../support/release-checkouts.ts'
+import {
+  buildRelease,
+  releasedCommits,
+  whyNoReleases,
+} from '../../test-support/release-checkouts.ts'
 
 function testWith(checkout: string, env: NodeJS.ProcessEnv = {}): void {
   const program = [

@@ -35,7 +35,7 @@ import {
   withNetwork,
 } from '../../scripts/release/released-network.ts'
 import { ONLY_LONG } from '../../test-support/long-form.ts'
-import { releasedCommits } from '../support/release-checkouts.ts'
+import { releasedCommits } from '../../test-support/release-checkouts.ts'
 import { useFakeDebian } from '../updates/fake-debian.ts'
 
 /** Bounds a wait for a guest, which is emulated where there is no KVM. */

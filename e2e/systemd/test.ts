@@ -15,7 +15,7 @@ import { installDebian } from '../../test-support/debian-disk.ts'
 import { root, runTool } from '../../test-support/system.ts'
 import { requireRoot, runIsolated } from '../stock/isolation.ts'
 import { downloadPackages, prepareRoot, writeBelow } from '../stock/root.ts'
-import { buildRelease, releasedCommits } from '../support/release-checkouts.ts'
+import { buildRelease, releasedCommits } from '../../test-support/release-checkouts.ts'
 
 /** The session of each part. Its first lines say what it covers. */
 const PARTS: Readonly<Record<string, string>> = {

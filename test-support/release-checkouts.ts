@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { root } from '../../test-support/system.ts'
+import { root } from './system.ts'
 
 const COMMITS = readdirSync(join(root, 'released')).filter((name) => /^[\da-f]{7,}$/.test(name))
 
