@@ -35,6 +35,12 @@ export interface BulkReceiveOptions {
    * @default false
    */
   readonly mayDelayAcknowledgments?: boolean
+  /**
+   * Replaces those 20 ms by up to a second. It suits small, regular messages whose sender never
+   * waits for them. Give both ends the same value, or the sender asks with a ping.
+   * @default 20
+   */
+  readonly acknowledgmentDelayMs?: number
   /** Ends the loop with its reason. No message is lost, and `receive` may be called again. */
   readonly signal?: AbortSignal
 }

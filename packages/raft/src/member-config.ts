@@ -17,6 +17,7 @@ const INIT: Shape<RaftMemberInit> = {
   bootstrap: 'object?',
   stateBytesMax: 'number?',
   tickMs: 'number?',
+  sharesWakeUps: 'boolean?',
   applyCountMax: 'number?',
   proposalsMax: 'number?',
   snapshotEntries: 'number?',
@@ -66,6 +67,7 @@ export function resolveMemberInit<Result>(
     bootstrap,
     stateBytesMax = WIRE_BYTES_MAX,
     tickMs,
+    sharesWakeUps,
     applyCountMax,
     proposalsMax,
     snapshotEntries,
@@ -83,6 +85,7 @@ export function resolveMemberInit<Result>(
   const room = messageBytesMax - OVERHEAD_BYTES - APPEND_OVERHEAD_BYTES
   const driver = {
     tickMs,
+    sharesWakeUps,
     applyCountMax,
     proposalsMax,
     snapshotEntries,

@@ -291,7 +291,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   #arm(driver: RaftDriver<Result>): void {
     const at = driver.nextDeadline
     // Keep an earlier timer: it finds nothing to do and sets the next one.
-    if (at >= this.#timerAt) return
+    if (at === this.#timerAt || (at > this.#timerAt && !driver.skipsTimer)) return
     this.#cancelTimer()
     this.#timerAt = at
     this.#cancelTimer = this.#deps.clock.schedule(at, () => {

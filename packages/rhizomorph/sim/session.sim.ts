@@ -8,6 +8,7 @@
 import assert from 'node:assert/strict'
 import { createWorld, type SimulationResult, type World } from '@mycelium/simulator'
 import { STRATEGIES } from '../src/core/link-scheduler.ts'
+import { ACKNOWLEDGMENT_DELAY_MS } from '../src/core/session-constants.ts'
 import { Session } from '../src/core/session.ts'
 import type { SessionConfig } from '../src/core/session-config.ts'
 import {
@@ -55,7 +56,9 @@ export function simulate(seed: number): SimulationResult {
     const allocate = (bytes: number): Uint8Array => user.allocate(bytes)
     const session = new Session<SimMessage>({ random: random.fork(role), allocate }, config)
     // A fork leaves the other random choices of a seed as they are.
-    session.mayDelayAcknowledgments = random.fork(`${role} delays`).below(2) === 0
+    const delayMs =
+      random.fork(`${role} delays long`).below(4) === 0 ? 800 : ACKNOWLEDGMENT_DELAY_MS
+    session.acknowledgmentDelayMs = random.fork(`${role} delays`).below(2) === 0 ? delayMs : 0
     return new SimEnd(world, user.name, session, {
       effect: (effect) => {
         user.on(effect)

@@ -34,6 +34,7 @@ export const CHANNEL_INIT: Shape<ChannelInit> = {
 export const RECEIVE_OPTIONS: Shape<BulkReceiveOptions> = {
   ...ABORT_OPTIONS,
   mayDelayAcknowledgments: 'boolean?',
+  acknowledgmentDelayMs: 'number?',
 }
 
 /** Node's TLS also takes PEM in a `Buffer`. */

@@ -21,7 +21,13 @@ import { type ChannelIdentity, ChannelLinks, type ChannelPath } from './channel-
 import { ChannelTimer } from './channel-timer.ts'
 import type { Hello, WireFrame } from './channel-wire.ts'
 import { Session } from './core/session.ts'
-import { FRAGMENT_BYTES_MAX, LINKS_MAX, SENDS_WAITING_MAX } from './core/session-constants.ts'
+import {
+  ACKNOWLEDGMENT_DELAY_MS,
+  ACKNOWLEDGMENT_DELAY_MS_MAX,
+  FRAGMENT_BYTES_MAX,
+  LINKS_MAX,
+  SENDS_WAITING_MAX,
+} from './core/session-constants.ts'
 import { windowBytes } from './core/session-lanes.ts'
 import type { SessionEffect, SessionEnd, SessionInput } from './core/session-types.ts'
 import { endErrorOf } from './end-error.ts'
@@ -225,8 +231,11 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
 
   receive(options?: BulkReceiveOptions): AsyncGenerator<BulkMessage, void, undefined> {
     checkReleasedOptions('receive', options, RECEIVE_OPTIONS)
+    const { acknowledgmentDelayMs: delayMs = ACKNOWLEDGMENT_DELAY_MS } = options ?? {}
+    const delays = [ACKNOWLEDGMENT_DELAY_MS, ACKNOWLEDGMENT_DELAY_MS_MAX] as const
+    checkRealRange('acknowledgmentDelayMs', delayMs, delays)
     if (this.#consumer.state === 'none') {
-      this.#session.mayDelayAcknowledgments = options?.mayDelayAcknowledgments ?? false
+      this.#session.acknowledgmentDelayMs = options?.mayDelayAcknowledgments ? delayMs : 0
     }
     return this.#consumer.claim(options?.signal)
   }

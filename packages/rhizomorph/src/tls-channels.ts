@@ -16,7 +16,12 @@ import { checkReleasedOptions, checkType, type Shape } from '@mycelium/interface
 import { withClockAndRandom } from '@mycelium/interface/system'
 import { CHANNEL_INIT, checkOpen, checkProvider, CREDENTIALS, signalOf } from './arguments.ts'
 import { ChannelAcceptor, GREETING_MAX } from './channel-acceptor.ts'
-import { type ChannelConfig, type ChannelInit, resolveChannelConfig } from './channel-config.ts'
+import {
+  type ChannelConfig,
+  type ChannelInit,
+  type IdleKeepAliveRule,
+  resolveChannelConfig,
+} from './channel-config.ts'
 import type { FramePacer } from './channel-link.ts'
 import type { ChannelPath } from './channel-links.ts'
 import { openChannel } from './channel-opener.ts'
@@ -61,6 +66,8 @@ export interface TlsChannelsDeps {
   readonly random: Random
   /** Slows down the reading of all links, to bound the CPU time that an untrusted peer takes. */
   readonly paceFrames?: FramePacer
+  /** Lets links that have just received something skip their pings. */
+  readonly idleKeepAlive?: IdleKeepAliveRule
 }
 
 /** One path to a peer. */

@@ -20,6 +20,12 @@ export const LEASE_CLIENTS_MAX = 2_048
 /** The interval between checks of TTL leases and long polls. It bounds how late they expire. */
 export const SERVER_TICK_MS = 100
 
+/**
+ * How long after a tick a message may cause the next. The ticks then fall into step with Raft's
+ * heartbeats. A lower value gets there sooner, but causes more ticks under load.
+ */
+export const EARLY_TICK_MS = 70
+
 /** The maximum number of items in one range response. The client requests the rest. */
 export const RANGE_ITEMS_MAX = 10_000
 

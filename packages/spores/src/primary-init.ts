@@ -109,6 +109,12 @@ export interface PrimaryInit {
    */
   readonly tickMs?: number
   /**
+   * If true, the replica does its periodic work when a heartbeat wakes the process anyway, which
+   * lowers its idle CPU time. Nothing happens later than without it.
+   * @default false
+   */
+  readonly sharesWakeUps?: boolean
+  /**
    * An election starts after 1 to 2 times this many ticks without a leader.
    * @default 10
    */
@@ -143,6 +149,7 @@ const INIT: Shape<PrimaryInit> = {
   votersMin: 'number?',
   replaceAfterMs: 'number?',
   tickMs: 'number?',
+  sharesWakeUps: 'boolean?',
   electionTicks: 'number?',
   pollsMax: 'number?',
 }

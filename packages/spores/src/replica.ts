@@ -20,7 +20,8 @@ import {
 } from '@mycelium/raft'
 import { successorOf } from '@mycelium/raft/core'
 import type { LeaseTransport, LocalServer } from './client/ports.ts'
-import { DISK_HUNG_MS, PLAN_EVERY_MS } from './constants.ts'
+import { WakeTimer } from './client/wake-timer.ts'
+import { DISK_HUNG_MS, EARLY_TICK_MS, PLAN_EVERY_MS } from './constants.ts'
 import { EXTENDED_SNAPSHOT_BYTES_MAX } from './core/extensions/image-codec.ts'
 import { type GroupStatus, LeaderMembership, nodeOf } from './core/leader-membership.ts'
 import type {
@@ -92,6 +93,7 @@ export interface ReplicaInit extends FeaturesInit {
   readonly votersMin?: number | undefined
   readonly replaceAfterMs: number
   readonly tickMs: number
+  readonly sharesWakeUps?: boolean
   readonly electionTicks: number
   /** The state's limits, which must be equal on all replicas. */
   readonly state?: PrimaryStateInit
@@ -119,14 +121,17 @@ export class Replica implements LocalServer, AsyncDisposable {
   #lastKey = 0
   #isFlushDue = false
   #planAt = 0
-  #cancelTimer: (() => void) | undefined
-  #armedFor = Infinity
+  readonly #timer: WakeTimer
+  #tickedAt = -Infinity
+  readonly #sharesWakeUps: boolean
   #isStopped = false
 
   constructor(deps: ReplicaDeps, init: ReplicaInit) {
     const { clock, logger, policy } = deps
     this.#deps = deps
     this.group = init.group
+    this.#timer = new WakeTimer(clock, () => this.#tick())
+    this.#sharesWakeUps = init.sharesWakeUps ?? false
     this.#endSolo = deps.endSolo
     this.state = new PrimaryState(init.state)
     this.witnesses = this.#createWitnessVoters(init)
@@ -201,7 +206,8 @@ export class Replica implements LocalServer, AsyncDisposable {
     const { state, witnesses } = this
     const status = (): GroupStatus => groupStatusOf(this.raft.status())
     const isFaulty = (node: NodeId): boolean => this.isFaulty(node)
-    const items = (prefix: string): ReturnType<typeof itemsOf> => itemsOf(state, prefix)
+    const items = (prefix: string): ReturnType<PrimaryState['range']>['items'] =>
+      state.range({ prefix }, { limit: Infinity }).items
     return new LeaderMembership(
       { group, state, witnesses, status, admits, isFaulty, isDrained, siteOf, listing, items },
       {
@@ -246,13 +252,8 @@ export class Replica implements LocalServer, AsyncDisposable {
     )
   }
 
-  #createMember({
-    group,
-    tickMs,
-    electionTicks,
-    snapshots,
-    extensions,
-  }: ReplicaInit): RaftMember<CommandResult> {
+  #createMember(init: ReplicaInit): RaftMember<CommandResult> {
+    const { group, tickMs, electionTicks, sharesWakeUps = false, snapshots, extensions } = init
     const { clock, random, logger, policy, log, raft: transport, nextTurn } = this.#deps
     const mayTakePart = (node: NodeId): boolean => policy.mayKeep?.(node) ?? true
     const more = {
@@ -265,7 +266,7 @@ export class Replica implements LocalServer, AsyncDisposable {
     }
     return createRaftMember(
       { clock, random, logger, transport, mayTakePart, log, machine: this.state, ...more },
-      { group, tickMs, electionTicks, leaderAppliesUnstable: true, ...limits },
+      { group, tickMs, electionTicks, sharesWakeUps, leaderAppliesUnstable: true, ...limits },
     )
   }
 
@@ -294,6 +295,10 @@ export class Replica implements LocalServer, AsyncDisposable {
     // A sole voter need not wait for an election timeout.
     if (voters.length === 1 && voters[0] === this.raft.id) this.raft.campaign()
     this.#arm()
+    if (!this.#sharesWakeUps) return
+    const ended = new AbortController()
+    this.#deps.raft.addEventListener('message', this.#tickIfAwake, { signal: ended.signal })
+    this.#ends.push(() => ended.abort())
   }
 
   /** Stops all activity, because nothing can be made durable any more. */
@@ -301,7 +306,7 @@ export class Replica implements LocalServer, AsyncDisposable {
     this.probes?.stop()
     this.witnesses?.end()
     this.#isStopped = true
-    this.#cancelTimer?.()
+    this.#timer.stop()
     this.#server.changed({ isLeader: false, term: 0 })
   }
 
@@ -310,7 +315,7 @@ export class Replica implements LocalServer, AsyncDisposable {
     this.probes?.stop()
     this.witnesses?.end()
     this.#isStopped = true
-    this.#cancelTimer?.()
+    this.#timer.stop()
     for (const end of this.#ends.splice(0).reverse()) end()
     this.#switch.stop()
     for (const { reject } of this.#waiting.values()) reject(new NotKeeperError())
@@ -430,29 +435,31 @@ export class Replica implements LocalServer, AsyncDisposable {
 
   /** Sets the timer to the next deadline, unless it already fires by then. */
   #arm(): void {
-    const { clock } = this.#deps
-    const deadline = this.#server.nextDeadline(clock.now())
-    if (this.#isStopped || deadline >= this.#armedFor) return
-    this.#cancelTimer?.()
-    this.#armedFor = deadline
-    this.#cancelTimer = clock.schedule(deadline, () => {
-      this.#armedFor = Infinity
-      const now = clock.now()
-      this.#server.tick(now)
-      this.witnesses?.tick()
-      const own = this.raft.status()
-      const status = groupStatusOf(own)
-      this.probes?.update(status)
-      this.#voters = machinesOf(status.membership.voters).map(nodeOf)
-      this.#watchDisk(own, now)
-      if (now >= this.#planAt) {
-        // Jitter avoids running in step with Raft's quorum check, right after which no member is
-        // active.
-        this.#planAt = now + PLAN_EVERY_MS - this.#deps.random.below(PLAN_EVERY_MS / 4)
-        this.#members.tick(now)
-      }
-      this.#flushSoon()
-    })
+    if (!this.#isStopped) this.#timer.arm(this.#server.nextDeadline(this.#deps.clock.now()))
+  }
+
+  /** Ticks a little early if a message has woken the process, so that the timer need not. */
+  readonly #tickIfAwake = (): void => {
+    if (!this.#isStopped && this.#deps.clock.now() >= this.#tickedAt + EARLY_TICK_MS) this.#tick()
+  }
+
+  #tick(): void {
+    const now = (this.#tickedAt = this.#deps.clock.now())
+    this.#timer.stop()
+    this.#server.tick(now)
+    this.witnesses?.tick()
+    const own = this.raft.status()
+    const status = groupStatusOf(own)
+    this.probes?.update(status)
+    this.#voters = machinesOf(status.membership.voters).map(nodeOf)
+    this.#watchDisk(own, now)
+    if (now >= this.#planAt) {
+      // Jitter avoids running in step with Raft's quorum check, right after which no member is
+      // active.
+      this.#planAt = now + PLAN_EVERY_MS - this.#deps.random.below(PLAN_EVERY_MS / 4)
+      this.#members.tick(now)
+    }
+    this.#flushSoon()
   }
 
   /** A leader with a faulty disk hands over: its heartbeats would keep others from leading. */
@@ -466,8 +473,4 @@ export class Replica implements LocalServer, AsyncDisposable {
     const to = successorOf(status, (id) => isWitness(id) || this.isFaulty(nodeOf(id)))
     if (to !== undefined) this.raft.transferLeadership(to)
   }
-}
-
-function itemsOf(state: PrimaryState, prefix: string): ReturnType<PrimaryState['range']>['items'] {
-  return state.range({ prefix }, { limit: Infinity }).items
 }

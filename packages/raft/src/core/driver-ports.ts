@@ -123,6 +123,12 @@ export interface DriverInit extends SnapshotInit {
    */
   readonly tickMs?: MonotonicMs
   /**
+   * If true, a follower sets no timer for the first tick after a leader's message. That tick only
+   * counts, so the next message can deliver it. It needs an `electionTicks` of at least 4.
+   * @default false
+   */
+  readonly sharesWakeUps?: boolean
+  /**
    * The maximum entries applied per call, so that ticks and messages are not starved.
    * @default 512
    */

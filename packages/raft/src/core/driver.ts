@@ -71,6 +71,7 @@ export class RaftDriver<Result> {
   readonly #machine: StateMachine<Result>
   readonly #ports: DriverPorts<Result>
   readonly #tickMs: MonotonicMs
+  readonly #sharesWakeUps: boolean
   readonly #applyCountMax: number
   readonly #outgoing: Outgoing
   readonly notices: CommitNotices = new CommitNotices()
@@ -116,6 +117,8 @@ export class RaftDriver<Result> {
     this.#machine = machine
     this.#ports = ports
     this.#tickMs = tickMs
+    // Two ticks at once must not look like a pause of the process.
+    this.#sharesWakeUps = init.sharesWakeUps === true && ticksToDeliver(2, node.config).awake === 2
     this.#applyCountMax = applyCountMax
     this.#startMs = now
     this.#now = now
@@ -171,9 +174,15 @@ export class RaftDriver<Result> {
 
   // ---- time
 
+  /** True while the next tick needs no timer: see `DriverInit.sharesWakeUps`. */
+  get skipsTimer(): boolean {
+    if (!this.#sharesWakeUps || this.#ledAt !== this.#ticks) return false
+    return this.#node.role === 'follower' && this.#node.leader !== undefined
+  }
+
   /** The time at which the driver must run next if no input arrives. */
   get nextDeadline(): MonotonicMs {
-    const tickAt = this.#startMs + (this.#ticks + 1) * this.#tickMs
+    const tickAt = this.#startMs + (this.#ticks + (this.skipsTimer ? 2 : 1)) * this.#tickMs
     return Math.min(tickAt, this.#failover.at ?? Infinity, this.notices.at)
   }
 

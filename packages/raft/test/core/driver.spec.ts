@@ -69,6 +69,26 @@ describe('a driver', () => {
     expect(ticks).toBe(43)
   })
 
+  it('may skip the timer of the one tick that follows a heartbeat, and campaigns on time', () => {
+    const campaignsAt = (sharesWakeUps: boolean): number[] => {
+      const bench = new Bench(['a', 'b', 'c'], { sharesWakeUps })
+      bench.now = 150
+      bench.driver.step(
+        [{ type: 'heartbeat', from: 'b', to: 'a', term: 2, commit: 0, round: 1 }],
+        bench.now,
+      )
+      bench.settle()
+      const turnsAt: number[] = []
+      while (bench.node.role === 'follower') {
+        bench.now = bench.driver.nextDeadline
+        turnsAt.push(bench.now)
+        bench.turn()
+      }
+      return turnsAt
+    }
+    expect([200, ...campaignsAt(true)]).toEqual(campaignsAt(false))
+  })
+
   it('batches the proposals of a turn, and accepts those that still fit', () => {
     const bench = leaderOfThree({ uncommittedBytesMax: 100 })
     const first = bench.propose('x'.repeat(50))

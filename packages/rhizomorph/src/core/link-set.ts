@@ -176,12 +176,12 @@ export class LinkSet {
   }
 
   /** Returns the time of the next timeout, ping or connection attempt. */
-  deadline(mayConnect: boolean): MonotonicMs {
+  deadline(mayConnect: boolean, acknowledgmentDelayMs: number): MonotonicMs {
     const { role } = this.#init
     let at = mayConnect ? this.#paths.nextAttemptAt(this.#busy) : Infinity
     for (const link of this.#links.values()) {
       if (link.phase === 'ready') {
-        const stallsAt = link.stallsAt(this.hasOther(link))
+        const stallsAt = link.stallsAt(this.hasOther(link), acknowledgmentDelayMs)
         const givenUpAt = Math.min(link.silentAt(this.#init), link.failsAt ?? Infinity)
         at = Math.min(at, link.pingAt, givenUpAt, stallsAt ?? Infinity)
         at = Math.min(at, link.acknowledgeAt ?? Infinity)

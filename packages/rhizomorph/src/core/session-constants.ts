@@ -38,3 +38,6 @@ export const MESSAGES_AHEAD_MAX = 8_192
  * below the 50 ms after which the peer counts a link as stalled.
  */
 export const ACKNOWLEDGMENT_DELAY_MS = 20
+
+/** The longest delay that a consumer may choose. A stall is then noticed that much later. */
+export const ACKNOWLEDGMENT_DELAY_MS_MAX = 1_000

@@ -273,12 +273,12 @@ export class SessionLink implements Choosable {
   /**
    * Records a received piece.
    * @param isWhole - true if it completes a fragment
-   * @param mayWait - allows a delay of the acknowledgment, for less than a fragment of data
+   * @param delayMs - how long the acknowledgment of less than a fragment of data may wait
    */
-  received(bytes: number, isWhole: boolean, now: MonotonicMs, mayWait = false): void {
+  received(bytes: number, isWhole: boolean, now: MonotonicMs, delayMs = 0): void {
     this.#receivedBytes += bytes
-    if (mayWait && this.#receivedBytes - this.#reportedBytes < this.#fragmentBytes) {
-      this.acknowledgeAt ??= now + ACKNOWLEDGMENT_DELAY_MS
+    if (delayMs > 0 && this.#receivedBytes - this.#reportedBytes < this.#fragmentBytes) {
+      this.acknowledgeAt ??= now + delayMs
     } else if (isWhole || now >= this.#reportedAt + REPORT_MS_MIN) this.owesState = true
   }
 
@@ -327,10 +327,13 @@ export class SessionLink implements Choosable {
    * Returns when the link will count as stalled, or `undefined` if it is idle or has stalled.
    *
    * @param hasOther - whether another link could take over
+   * @param delayMs - how long the peer may delay an acknowledgment
    */
-  stallsAt(hasOther: boolean): MonotonicMs | undefined {
+  stallsAt(hasOther: boolean, delayMs = 0): MonotonicMs | undefined {
     if (this.#flight.length === 0 || this.#isStalled) return undefined
-    return this.#isStalledAlone && !hasOther ? undefined : this.#movedAt + this.#patienceMs
+    if (this.#isStalledAlone && !hasOther) return undefined
+    // The patience includes the default delay.
+    return this.#movedAt + this.#patienceMs + Math.max(0, delayMs - ACKNOWLEDGMENT_DELAY_MS)
   }
 
   /** When a stalled link will be dropped, unless it receives something first. */

@@ -54,8 +54,8 @@ export class Session<Message extends OutgoingMessage> {
   readonly #reports: SessionReports<Message>
   /** The final frames to send after the session has ended. */
   #finals: FinalFrame[] = []
-  /** See `BulkReceiveOptions`. The peer is assumed to do the same. */
-  mayDelayAcknowledgments = false
+  /** See `BulkReceiveOptions`, or 0 for none. The peer is assumed to have the same. */
+  acknowledgmentDelayMs = 0
 
   constructor(deps: SessionDeps, config: SessionConfig) {
     this.#config = config
@@ -139,7 +139,7 @@ export class Session<Message extends OutgoingMessage> {
   nextDeadline(): MonotonicMs | undefined {
     if (this.#phase === 'over') return undefined
     const lostAt = (this.#suspendedAt ?? Infinity) + this.#config.graceMs
-    const at = Math.min(lostAt, this.#links.deadline(this.#phase === 'live'))
+    const at = Math.min(lostAt, this.#links.deadline(this.#phase === 'live', this.#delayMs))
     return at === Infinity ? undefined : at
   }
 
@@ -160,8 +160,8 @@ export class Session<Message extends OutgoingMessage> {
   }
 
   /** With several links, the peer would take a delay for a slow link, and send the data again. */
-  get #isDelaying(): boolean {
-    return this.mayDelayAcknowledgments && this.#links.ready.length === 1
+  get #delayMs(): number {
+    return this.#links.ready.length === 1 ? this.acknowledgmentDelayMs : 0
   }
 
   #takeEffects(): SessionEffect<Message>[] {
@@ -356,7 +356,7 @@ export class Session<Message extends OutgoingMessage> {
 
   #watch(link: SessionLink, now: MonotonicMs): void {
     const hasOther = this.#links.hasOther(link)
-    if (now >= (link.stallsAt(hasOther) ?? Infinity)) {
+    if (now >= (link.stallsAt(hasOther, this.#delayMs) ?? Infinity)) {
       link.restartPing(now)
       if (hasOther) this.#moveAway(link)
       else this.#links.stayAlone(link, now)
@@ -390,7 +390,7 @@ export class Session<Message extends OutgoingMessage> {
       case 'data':
         return this.#piece(link, frame, now)
       case 'state':
-        for (const fragment of link.arrived(frame.linkBytes, now, this.#isDelaying)) {
+        for (const fragment of link.arrived(frame.linkBytes, now, this.#delayMs > 0)) {
           this.#lanes.arrived(fragment)
         }
         return this.#takeState(frame.state)
@@ -421,8 +421,8 @@ export class Session<Message extends OutgoingMessage> {
   #piece(link: SessionLink, piece: DataPiece, now: MonotonicMs): void {
     this.#ends.checkPiece(piece.priority, piece.sequence)
     link.cursor = this.#lanes.piece(piece, link.cursor)
-    const mayWait = this.#isDelaying && !this.#lanes.mayBlockPeer(piece.priority)
-    link.received(piece.bytes.byteLength, link.cursor === undefined, now, mayWait)
+    const delayMs = this.#lanes.mayBlockPeer(piece.priority) ? 0 : this.#delayMs
+    link.received(piece.bytes.byteLength, link.cursor === undefined, now, delayMs)
     if (link.cursor === undefined) this.#deliver(piece.priority)
   }
 

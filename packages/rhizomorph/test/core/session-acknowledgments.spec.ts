@@ -5,7 +5,7 @@ import { bulkState, data, fragments, SessionRig } from './session-rig.ts'
 
 function delaying(links = 1): SessionRig {
   const rig = SessionRig.measured(links)
-  rig.session.mayDelayAcknowledgments = true
+  rig.session.acknowledgmentDelayMs = ACKNOWLEDGMENT_DELAY_MS
   return rig
 }
 
@@ -62,6 +62,22 @@ describe('a delayed acknowledgment', () => {
     tight.frame(data({ priority: 'control' }))
     double.frame(data())
     expect([tight.poll(), double.poll()]).toEqual([['state'], ['state']])
+  })
+
+  it('may wait for longer, and the sender then waits as much longer before it asks', () => {
+    const [sender, receiver] = [delaying(), delaying()]
+    for (const { session } of [sender, receiver]) session.acknowledgmentDelayMs = 800
+    const startedAt = sender.now
+    sender.send(4)
+    sender.poll()
+    receiver.frame(data())
+    expect([receiver.poll(), receiver.session.nextDeadline()]).toEqual([[], startedAt + 800])
+    const stallsAt = startedAt + 90 + 800 - ACKNOWLEDGMENT_DELAY_MS
+    expect(sender.session.nextDeadline()).toBe(stallsAt)
+    sender.tickAt(stallsAt - 1)
+    expect(sender.poll()).toEqual([])
+    sender.tickAt(stallsAt)
+    expect(sender.poll()).toEqual(['ping'])
   })
 
   it('can lower the round-trip time, but not raise it', () => {

@@ -11,6 +11,11 @@ import {
 const QUEUE_BYTES_MAX = 16 * 2 ** 20
 /** What a queued frame costs besides its bytes. It bounds the number of small frames. */
 const FRAME_OVERHEAD_BYTES = 256
+/**
+ * Nothing waits for the acknowledgment of a frame, which would wake both processes once more for
+ * each heartbeat. The delay is below the ping interval, so the acknowledgments replace pings.
+ */
+const RECEIVING = { mayDelayAcknowledgments: true, acknowledgmentDelayMs: 800 } as const
 
 export class MemberLink {
   readonly peer: NodeId
@@ -27,7 +32,8 @@ export class MemberLink {
   /** Passes each frame to `receive`. Resolves with the reason when the link has ended. */
   async read(receive: (frame: LinkFrame) => void): Promise<Error> {
     try {
-      for await (const { bytes } of this.#channel.receive()) receive(decodeLinkFrame(bytes))
+      for await (const { bytes } of this.#channel.receive(RECEIVING))
+        receive(decodeLinkFrame(bytes))
       throw new Error('the peer closed the channel')
     } catch (error) {
       this.#channel.abort(error as Error)

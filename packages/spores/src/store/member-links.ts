@@ -6,7 +6,7 @@ import assert from 'node:assert'
 import type { BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
 import { warnOnce } from '@mycelium/interface/arguments'
 import { pause } from '@mycelium/interface/system'
-import { PeerKeyError } from '@mycelium/rhizomorph'
+import { type IdleKeepAliveRule, PeerKeyError } from '@mycelium/rhizomorph'
 import type { TransportSource } from '../transports.ts'
 import { LinkTransport } from './link-transport.ts'
 import { MemberLink } from './member-link.ts'
@@ -17,6 +17,17 @@ const REDIAL_MS_MIN = 50
 const REDIAL_MS_MAX = 2_000
 /** The limits of a transport, unless it sets its own. They are those of a fabric. */
 const TRANSPORT_DEFAULTS = { messageBytesMax: 256 * 1_024, handlersMax: 32 } as const
+
+/**
+ * Lets a link be pinged only after a second of silence, and by one end. The other end waits longer,
+ * so it hears that ping first. A silent link is dropped as soon as without this rule.
+ */
+export const pingWhenSilent =
+  (self: NodeId): IdleKeepAliveRule =>
+  ({ remote, purpose }) => {
+    if (purpose !== LINK_PURPOSE) return undefined
+    return self < remote ? 1_000 : 1_200
+  }
 
 export interface MemberLinksDeps {
   readonly clock: Clock

@@ -9,7 +9,7 @@ import { createPrimaryTransports, PRIMARY_TRANSPORT } from '../transports.ts'
 import { clientsAsGuests, ClientServer, STORE_POLICY } from './client-server.ts'
 import { openOnPort } from './free-port.ts'
 import { deriveMemberKeys } from './member-keys.ts'
-import { MemberLinks } from './member-links.ts'
+import { MemberLinks, pingWhenSilent } from './member-links.ts'
 import { createMembership } from './membership.ts'
 import { refuseOlderMembers } from './older-members.ts'
 import { createBackupCalls } from './store-backup.ts'
@@ -51,7 +51,9 @@ async function openMember(options: StoreOptions): Promise<Store> {
   const keys = await deriveMemberKeys(config.secret)
   const guests = clientsAsGuests(keys, (channel) => void clients.serve(channel))
   const tls = { ...keys.keyOf(self), local: self, peers: [], listen, guests }
-  const channels = opening.use(createTlsChannels({ clock }, tls))
+  const channels = opening.use(
+    createTlsChannels({ clock, idleKeepAlive: pingWhenSilent(self) }, tls),
+  )
   const links = new MemberLinks({ clock, logger, channels }, self)
   const { bootstrap, roster } = createMembership(
     { clock, keys, channels, links, primary: () => primary },
@@ -61,7 +63,7 @@ async function openMember(options: StoreOptions): Promise<Store> {
   const third = witness && { third: witnessDepsOf(keys, { self, witness }) }
   const primary: ServingPrimary = createServingPrimary(
     { clock, logger, policy: STORE_POLICY, transports: createPrimaryTransports(links), ...third },
-    { votersMin, resumesWithRoom: true, ...(!isEmpty && { folder }) },
+    { votersMin, resumesWithRoom: true, sharesWakeUps: true, ...(!isEmpty && { folder }) },
     { quotaBytes: config.quotaBytes },
     { listing: () => roster.listing(), isRemoved: () => roster.isRemoved },
   )
