@@ -18,6 +18,7 @@ async function expectRefusal(store: Store, older: string | undefined): Promise<v
     expect(store.put('login', 'ada', { ttlMs: 60_000 })).rejects.toMatchObject(refusal),
     store.put('plain', 'new'),
   ])
+  await vi.waitFor(() => expect(store.createToken()).rejects.toMatchObject(refusal), PATIENT)
 }
 
 /** Returns whether a snapshot in a member's directory has the name of a key. */
