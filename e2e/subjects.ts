@@ -462,6 +462,15 @@ export const SUBJECTS: readonly Subject[] = [
     },
   },
   {
+    name: 'deployments',
+    packages: ['spores', 'raft', 'lease', 'disk', 'rhizomorph', 'ram', 'storage', 'consensus'],
+    needs: ['root'],
+    short: {
+      covers: 'the libraries in containers that restart, grow, shrink, block and share a directory',
+    },
+    long: { covers: 'emptied directories, more blocked event loops, and three members to one' },
+  },
+  {
     name: 'shared-state',
     packages: ['spores', 'raft', 'places', 'disk'],
     needs: ['root', 'places'],

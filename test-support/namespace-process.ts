@@ -3,6 +3,8 @@ import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { promisify } from 'node:util'
 
+const OWN_PIDS = ['unshare', '--pid', '--fork', '--kill-child', '--mount-proc']
+
 /** The functions that a program offers, by name. */
 type Procedures = Record<string, (...args: never[]) => Promise<unknown>>
 
@@ -14,6 +16,8 @@ export interface NamespaceProcessInit {
   readonly program: string
   /** The path of a namespace to join. The default is a new one, which ends with its processes. */
   readonly namespace?: string | undefined
+  /** If true, the program is the first process of its own PID namespace, as in a container. */
+  readonly hasOwnPids?: boolean
   readonly env?: object | undefined
   /** Receives the text of each `{ event }` message that the program sends. */
   readonly onEvent?: (event: string) => void
@@ -29,8 +33,13 @@ export class NamespaceProcess<Verbs extends Procedures> {
   /** Resolves when the program has exited. Its pending calls then never settle. */
   readonly exited: Promise<undefined>
 
-  constructor({ program, namespace, env, onEvent }: NamespaceProcessInit) {
-    const line = [process.execPath, '--conditions=@mycelium/source', program]
+  constructor({ program, namespace, hasOwnPids, env, onEvent }: NamespaceProcessInit) {
+    const line = [
+      ...(hasOwnPids ? OWN_PIDS : []),
+      process.execPath,
+      '--conditions=@mycelium/source',
+      program,
+    ]
     const [command, option] = namespace ? ['nsenter', `--net=${namespace}`] : ['unshare', '--net']
     this.#child = spawn(command, [option, ...line], {
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
@@ -54,7 +63,7 @@ export class NamespaceProcess<Verbs extends Procedures> {
     await this.ready
     const [id, call] = [this.#calls.size, Promise.withResolvers<unknown>()]
     this.#calls.set(id, call)
-    this.#child.send({ id, verb, args })
+    this.#child.send({ id, verb, args }, (error) => error && call.reject(error))
     return (await call.promise) as Awaited<ReturnType<Verbs[Verb]>>
   }
 
