@@ -20,6 +20,7 @@ export interface KnownBug {
   readonly simulation?:
     | 'primary'
     | 'store'
+    | 'lists'
     | 'pair'
     | 'pair-stalls'
     | 'gossip'
