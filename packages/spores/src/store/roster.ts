@@ -30,7 +30,7 @@ const IDLE_POLL_MS = 2_000
 const ANSWER_MS_MAX = 2_000
 
 /** The request for a note. An empty request is that of `Bootstrap`. */
-export const NOTE_REQUEST: Uint8Array = Uint8Array.of(1)
+const NOTE_REQUEST: Uint8Array = Uint8Array.of(1)
 
 export interface RosterDeps {
   readonly clock: Clock

@@ -77,6 +77,9 @@ class Pair {
         }
         case 'space':
           return { type: 'refused', why: { code: 'full' } }
+        case 'increment':
+        case 'timed-transact':
+          return expect.unreachable('this property generates no such operation')
       }
     } catch (error) {
       if (error instanceof KeyValueLeaseNotFoundError) {

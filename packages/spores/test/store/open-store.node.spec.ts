@@ -143,7 +143,7 @@ describe('a member', { timeout: 120_000 }, () => {
     [{ members: ['0.0.0.0:1'] }, /^members must be addresses that others can dial/],
     [{ members: ['a:65536'] }, /^members\[0\] must be HOST:PORT/],
     [{ listen: '127.0.0.1:0' }, /^listen must be the only one of members/],
-    [{ witness: 'file:///mnt' }, /^witness must/],
+    [{ witness: 'file:///mnt' as never }, /^witness must/],
     [{ address: 'a:1' }, /^address must be one of the members/],
     [{ folder: 'x' }, /^folder is not an option of openStore/],
   ])('is not opened with %o', async (options, message) => {

@@ -128,6 +128,7 @@ const toHost: Rests<ToHost> = {
   verify: fc.record({ id, checkpoints: id }),
   'cancel-verify': fc.constant({}),
   heard: fc.record({ nodes }),
+  stalled: fc.record({ ms: id }),
   grants: fc.record({ epoch, serial: id, grants: fc.array(fc.tuple(node, grant)) }),
   'review-memory': fc.constant({}),
   turn: fc.record({ id: fc.nat() }),

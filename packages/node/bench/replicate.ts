@@ -13,7 +13,7 @@ import { median, spread } from '@mycelium/test-support/statistics'
 
 const KILLS = 15
 const STOPS = 3
-const PROGRAM = new URL('./kit/counting-member.ts', import.meta.url)
+const PROGRAM = new URL('./store/counting-member.ts', import.meta.url)
 
 export async function bench(): Promise<readonly object[]> {
   const root = await mkdtemp(join(tmpdir(), 'replicate-'))

@@ -3,8 +3,8 @@
  * after its first update as the primary.
  */
 import { randomFillSync } from 'node:crypto'
+import { replicate } from '@mycelium/ram'
 import { openStore, type StoreOptions } from '@mycelium/spores'
-import { replicate } from '../../src/index.ts'
 
 const BYTES = 2 ** 20
 
