@@ -86,6 +86,7 @@ export class ChannelPath implements DataPath {
     return this.#copies.discardBroken(name, signal)
   }
 
+  /** Inspects one of this node's replicas, without disturbing its owner. */
   inspect(name: string): Promise<LocalReplica> {
     return this.#copies.inspect(name)
   }

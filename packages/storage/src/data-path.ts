@@ -4,7 +4,6 @@
  */
 import type { NodeId } from '@mycelium/interface'
 import type { Reply, Request, SnapshotRequest } from './core/messages.ts'
-import type { LocalReplica } from './core/repair-plan.ts'
 
 /** The data path that an engine uses. */
 export interface DataPathChoice {
@@ -64,8 +63,6 @@ export interface DataPath extends AsyncDisposable {
   connect(node: NodeId, name: string, listener: LineListener): Line
   /** See `EmbeddedEngine.discardBrokenCopy`. */
   discardBroken(name: string, signal: AbortSignal): Promise<void>
-  /** Inspects one of this node's replicas, without disturbing its owner. */
-  inspect(name: string): Promise<LocalReplica>
 }
 
 /**

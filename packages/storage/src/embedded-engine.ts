@@ -26,7 +26,7 @@ import { choosePath } from './choose-path.ts'
 import { blockKeyOf } from './cipher.ts'
 import type { VolumeRecord, VolumeSpec } from './core/record.ts'
 import { createVolume, type OperationDeps, removeVolume } from './create-and-remove.ts'
-import { askOnce, copyName, type DataPath, type DataPathChoice } from './data-path.ts'
+import { askOnce, copyName, type DataPathChoice } from './data-path.ts'
 import {
   type Config,
   type EmbeddedEngineDeps,
@@ -136,7 +136,7 @@ export class Engine extends TypedTarget<EmbeddedEngineEvents> implements Embedde
   readonly #drivers = new Set<OwnerDriver>()
   readonly #opened = new Set<AsyncDisposable>()
   readonly #calls = new Set<Promise<unknown>>()
-  #running: { readonly path: DataPath; readonly unlock: () => Promise<void> } | undefined
+  #running: { readonly path: ChannelPath; readonly unlock: () => Promise<void> } | undefined
   #starting: Promise<void> | undefined
   #stopping: Promise<void> | undefined
 
@@ -394,7 +394,7 @@ export class Engine extends TypedTarget<EmbeddedEngineEvents> implements Embedde
   }
 
   /** Returns the parts of an engine that only this package uses. */
-  static internalsOf(engine: EmbeddedEngine): OperationDeps & Pick<DataPath, 'inspect'> {
+  static internalsOf(engine: EmbeddedEngine): OperationDeps & Pick<ChannelPath, 'inspect'> {
     assert(engine instanceof Engine)
     return { ...engine.#operationDeps, inspect: (name) => engine.#path.inspect(name) }
   }
@@ -418,7 +418,7 @@ export class Engine extends TypedTarget<EmbeddedEngineEvents> implements Embedde
     return await withTimeout({ clock, ms, signal }, work)
   }
 
-  get #path(): DataPath {
+  get #path(): ChannelPath {
     if (this.#running === undefined) throw new StorageClosedError()
     return this.#running.path
   }
