@@ -1,7 +1,8 @@
 /**
  * Simulates an operator who changes the members of a store, and who knows one rule: wait for
  * `ready()` before you stop the next member. Every stop is a power cut. The changes are rolling
- * restarts, emptied directories, and new lists that grow, shrink or replace.
+ * restarts, emptied directories, and new lists that grow, shrink or replace. At the end, a member
+ * fails for good and is replaced.
  *
  * The invariants: no acknowledged write is lost; three or more voters serve while any one member is
  * stopped; a member is removed only when a majority of the voters have a list without it, and after
@@ -17,6 +18,8 @@ import type { Member } from './lists/member.ts'
 export const name = 'lists'
 
 const CHANGES = 4
+/** A successor gets the vote of a failed member only after that has been silent for 60 s. */
+const REPLACE_MS_MAX = 120_000
 const SIZES = [1, 1, 2, 3, 3, 3, 4, 5, 5, 6] as const
 
 export async function simulate(seed: number): Promise<SimulationResult> {
@@ -34,6 +37,7 @@ export async function simulate(seed: number): Promise<SimulationResult> {
     members = next
     if (members.length >= 3) await emptyOne(deployment, members)
   }
+  if (members.length >= 3) await replaceFailed(deployment, members)
   return world.result()
 }
 
@@ -50,8 +54,8 @@ function nextMembers({ world: { random }, members }: Deployment, now: readonly M
   return [kept, ...others].slice(0, SIZES[random.below(SIZES.length)])
 }
 
-async function untilReady(deployment: Deployment, member: Member): Promise<void> {
-  await deployment.during(`ready() of ${member.node}`, lifeOf(member).ready())
+async function untilReady(deployment: Deployment, member: Member, msMax?: number): Promise<void> {
+  await deployment.during(`ready() of ${member.node}`, lifeOf(member).ready(), msMax)
 }
 
 async function change(
@@ -98,4 +102,22 @@ async function emptyOne(deployment: Deployment, members: readonly Member[]): Pro
   await deployment.expectService(left)
   next.start(next.list)
   await untilReady(deployment, next)
+}
+
+async function replaceFailed(deployment: Deployment, members: readonly Member[]): Promise<void> {
+  const [failed, ...others] = shuffled(deployment.world.random, members) as [Member, ...Member[]]
+  const successor = deployment.members.find((one) => !members.includes(one)) as Member
+  const list = [...others, successor].map(({ node }) => node)
+  if (deployment.voters.length === 3) deployment.world.coverage.hit('one of three voters failed')
+  deployment.destroy(failed)
+  successor.start(list)
+  for (const member of others) {
+    deployment.crash(member)
+    member.start(list)
+    await untilReady(deployment, member, REPLACE_MS_MAX)
+  }
+  assert.ok(!deployment.replicas.includes(failed.node), `${failed.node} is not removed`)
+  await untilReady(deployment, successor)
+  deployment.crash(others[0] as Member)
+  await deployment.expectService(successor)
 }

@@ -10,6 +10,7 @@ const RARE = [
   'learner removed',
   'none added, none left',
   'none added, some left',
+  'one of three voters failed',
   'shrunk to one',
   'some added, none left',
   'some added, some left',

@@ -65,12 +65,12 @@ export class Deployment {
   }
 
   /** Advances time until the promise settles. */
-  async during<T>(what: string, promise: Promise<T>): Promise<T> {
+  async during<T>(what: string, promise: Promise<T>, msMax: number = STEP_MS_MAX): Promise<T> {
     let isSettled = false
     const settle = (): void => void (isSettled = true)
     promise.then(settle, settle)
     for (let ms = 0; !isSettled; ms += POLL_INTERVAL_MS) {
-      if (ms >= STEP_MS_MAX) assert.fail(`${what} takes too long\n${this.#describe()}`)
+      if (ms >= msMax) assert.fail(`${what} takes too long\n${this.#describe()}`)
       await this.#step()
     }
     return await promise

@@ -20,6 +20,13 @@ const BUGS: readonly KnownBug[] = [
     wrong: '.length > 0)',
   },
   {
+    name: 'the last list of a failed voter keeps its successor out',
+    seed: 4,
+    file: LISTING,
+    right: ' && !succeeds(node, voter))',
+    wrong: ')',
+  },
+  {
     name: 'a member is removed while a library holds it back',
     seed: 1,
     file: 'spores/src/core/plan-removals.ts',

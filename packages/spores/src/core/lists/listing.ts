@@ -45,6 +45,10 @@ export function noteOf({ self, own, notes }: Survey, node: NodeId): MemberNote |
   return node === self ? own : notes.get(node)
 }
 
+export function answers({ self, answering }: Survey, node: NodeId): boolean {
+  return node === self || answering.has(node)
+}
+
 /** Returns the newest known members of this member's group. A removed one is sent no entries. */
 export function groupOf({ own, notes }: Survey): ReplicaNote | undefined {
   let newest = own.replica
@@ -77,9 +81,13 @@ export function listingOf(survey: Survey): Listing {
   const halves = [group?.voters ?? [], group?.votersOutgoing ?? []]
     .map(nodesOf)
     .filter(({ length }) => length > 0)
+  // A voter that has failed for good never gets the list that has its successor.
+  const succeeds = (node: NodeId, voter: NodeId): boolean =>
+    !answers(survey, voter) && lacks(node, voter) && !lacks(node, node)
+  const opposing = (half: readonly NodeId[], node: NodeId): NodeId[] =>
+    half.filter((voter) => lacks(voter, node) && !succeeds(node, voter))
   const isUnlisted = (node: NodeId): boolean =>
-    halves.length > 0 &&
-    halves.every((half) => 2 * half.filter((voter) => lacks(voter, node)).length > half.length)
+    halves.length > 0 && halves.every((half) => 2 * opposing(half, node).length > half.length)
   const listed = [own, ...notes.values()].flatMap(({ list }) => list)
   // A member whose own list lacks it is not added again.
   const known = new Set([...replicas, ...listed.filter((node) => !lacks(node, node))])

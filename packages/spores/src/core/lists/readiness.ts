@@ -2,13 +2,13 @@
  * Decides whether a member of a store is ready, which means that the next one may be stopped. A
  * member that is merely down is no obstacle, because the others must be able to start without it.
  */
-import type { NodeId } from '@mycelium/interface'
 import { VOTERS_MAX } from '../../constants.ts'
 import { nodeOf } from '../leader-membership.ts'
 import type { PairLimit, PairStanding } from '../pair-standing.ts'
 import { votersWanted } from '../plan-members.ts'
 import type { Listing } from '../plan-removals.ts'
 import {
+  answers,
   groupOf,
   listingOf,
   nodesOf,
@@ -54,10 +54,6 @@ interface Parts {
   readonly group: ReplicaNote
   readonly listing: Listing
   readonly wanted: Wanted
-}
-
-function answers({ self, answering }: Survey, node: NodeId): boolean {
-  return node === self || answering.has(node)
 }
 
 /** After a restore, members that are still in the former group accept writes that will be lost. */
