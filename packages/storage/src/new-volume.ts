@@ -8,6 +8,7 @@ import { checkSize, type VolumeSpec } from './core/record.ts'
 import { createVolume, type OperationDeps } from './create-and-remove.ts'
 import { StorageCopyError, StorageExistsError, StoragePlacementError } from './errors.ts'
 import type { NewVolume, StorageCluster } from './storage-types.ts'
+import { leaseNameOf } from './volume-leases.ts'
 
 const NEW_VOLUME: Shape<NewVolume> = {
   sizeBytes: 'number',
@@ -67,6 +68,8 @@ export async function createIfMissing(
   /** The members that have failed, the latest last. */
   let failed: readonly NodeId[] = []
   for (; ; await pause(RETRY_MS, signal, clock)) {
+    const { record } = await deps.leases.read(leaseNameOf(id), { signal })
+    if (record.length > 0) return
     const connected = [cluster.self, ...(cluster.peers?.() ?? members)]
     const isEarly = clock.now() < began + COMPLETE_MS
     const reached = members.filter((node) => connected.includes(node))
