@@ -68,7 +68,8 @@ class StoreDatastore implements Datastore {
 
   async get(key: Key, options?: AbortOptions): Promise<Uint8Array> {
     const found = await this.#state.get(this.#keyOf(key), signalOf(options))
-    if (found !== undefined) return found.value
+    // A member returns the bytes of its state, and the users of a datastore may change theirs.
+    if (found !== undefined) return new Uint8Array(found.value)
     // The users of a datastore recognize this error by its name.
     const error = new Error(`the datastore has no key ${key.toString()}`)
     throw Object.assign(error, { name: 'NotFoundError', code: 'ERR_NOT_FOUND' })
@@ -105,9 +106,9 @@ class StoreDatastore implements Datastore {
       },
       commit: async (options) => {
         options?.signal?.throwIfAborted()
-        const parts = [...transactionsOf(mutations.values())]
-        mutations.clear()
-        for (const part of parts) await this.#write(part, options)
+        const taken = new Map(mutations)
+        for (const part of transactionsOf(taken.values())) await this.#write(part, options)
+        for (const [key, one] of taken) if (mutations.get(key) === one) mutations.delete(key)
       },
     }
   }
@@ -128,7 +129,7 @@ class StoreDatastore implements Datastore {
     do {
       const page = await readPage(this.#state, start, { ...signalOf(options), after })
       for (const { key, value } of page.items) {
-        yield { key: new Key(key.slice(this.#prefix.length), false), value }
+        yield { key: new Key(key.slice(this.#prefix.length), false), value: new Uint8Array(value) }
       }
       after = page.next
     } while (after !== undefined)

@@ -58,3 +58,29 @@ test('a datastore does not see one whose prefix is longer', async () => {
     expect(await collect(one!.queryKeys(query))).toEqual([])
   }
 })
+
+test('a batch whose commit has failed keeps its writes for the next', async () => {
+  const datastore = createDatastore(storeOf('client'), { prefix: 'again' })
+  const [batch, caller] = [datastore.batch(), new AbortController()]
+  const keys = Array.from({ length: 200 }, (_, at) => new Key(String(at)))
+  for (const key of keys) batch.put(key, Uint8Array.of(1))
+  const failed = batch.commit(caller)
+  caller.abort(new Error('enough'))
+  await expect(failed).rejects.toThrow('enough')
+  await batch.commit()
+  expect(await collect(datastore.queryKeys({}))).toHaveLength(keys.length)
+  await datastore.delete(new Key('0'))
+  await batch.commit()
+  expect(await datastore.has(new Key('0'))).toBe(false)
+})
+
+test("a caller that changes a value which it has read does not change a member's", async () => {
+  const datastore = createDatastore(storeOf('member'), { prefix: 'copied' })
+  const [key, value] = [new Key('key'), new Uint8Array(1_000).fill(1)]
+  await datastore.put(key, value)
+  const pairs = await collect(datastore.query({}))
+  for (const read of [await datastore.get(key), pairs[0]?.value]) {
+    read?.fill(0)
+    expect(await datastore.get(key)).toEqual(value)
+  }
+})
