@@ -128,15 +128,15 @@ export class Locks {
    * Ends all calls, and then runs `stop`, which stops the leases. Work that settles in time has its
    * lock released before, so that the next holder need not wait for the TTL.
    */
-  async closeBefore(stop: () => Promise<void>): Promise<void> {
+  async closeBefore(stop: () => Promise<void>, graceMs: number = CLOSE_GRACE_MS): Promise<void> {
     this.#isClosed = true
     const calls = [...this.#calls]
-    if (calls.length === 0) return await stop()
     for (const { ended } of calls) ended.abort(new LeaseClosedError('lease client'))
+    if (calls.length === 0 || graceMs === 0) return await stop()
     const holders = calls.filter(({ hasLease }) => hasLease)
     const released = new AbortController()
     void Promise.all(holders.map(({ settled }) => settled)).then(() => released.abort())
-    await pause(CLOSE_GRACE_MS, released.signal, this.#clock)
+    await pause(graceMs, released.signal, this.#clock)
     await stop()
   }
 }

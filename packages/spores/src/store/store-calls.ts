@@ -16,6 +16,11 @@ export interface StoreCallsDeps extends Pick<StoreClient, 'ready'> {
   readonly leases: FencingLeases
   /** Frees everything that the calls use. It is called once. */
   close(): Promise<void>
+  /**
+   * How long `close` waits for the work of locks, in order to release them.
+   * @default 3_000
+   */
+  readonly closeGraceMs?: number
 }
 
 /** Creates the public calls. Unlike those that they pass on to, they refuse unknown options. */
@@ -24,7 +29,8 @@ export function createStoreCalls(deps: StoreCallsDeps): StoreClient {
   const locks = new Locks({ leases, clock })
   const calls = withFencedLock(simpleCallsOver(state, locks), state)
   let closing: Promise<void> | undefined
-  const close = (): Promise<void> => (closing ??= locks.closeBefore(() => deps.close()))
+  const close = (): Promise<void> =>
+    (closing ??= locks.closeBefore(() => deps.close(), deps.closeGraceMs))
   const store: StoreClient = {
     ...createKeyCalls(state),
     clock,

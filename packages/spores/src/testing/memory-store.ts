@@ -53,7 +53,8 @@ export function createMemoryStore(options: MemoryStoreOptions = {}): StoreClient
     { self: MEMORY_NODE },
   )
   const close = async (): Promise<void> => void (await Promise.all([state.close(), leases.stop()]))
-  return createClientCalls({ clock: deps.clock, state, leases, close })
+  // No holder comes after a close, and the work of a lock may wait for a timer that never fires.
+  return createClientCalls({ clock: deps.clock, state, leases, close, closeGraceMs: 0 })
 }
 
 /** Creates a clock that advances with `Date.now`, which all fake timers replace, but never back. */

@@ -70,6 +70,19 @@ it('loses a lock when the time jumps, as in a paused process', async () => {
   expect(await store.lock('job', ({ epoch }) => epoch)).toBe(2n)
 })
 
+it('gives a lost lock to the next caller, although its work goes on', async () => {
+  const [holds, done] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  const paused = store.lock('job', () => (holds.resolve(), done.promise))
+  await holds.promise
+  const next = store.lock('job', () => done.resolve())
+  vi.setSystemTime(Date.now() + 10_000)
+  await Promise.all([
+    expect(paused).rejects.toMatchObject({ code: 'ERR_LEASE_LOST' }),
+    vi.advanceTimersByTimeAsync(10_000),
+    next,
+  ])
+})
+
 it('ends a wait after waitMs, and a grant after its TTL', async () => {
   await store.put('leased', '', await store.state.grant(5_000))
   await store.lock('job', async () => {
@@ -79,6 +92,16 @@ it('ends a wait after waitMs, and a grant after its TTL', async () => {
   })
   expect(await store.get('leased')).toBeUndefined()
 })
+
+it('closes while the work of a lock waits for a fake timer', async () => {
+  const leads = Promise.withResolvers<void>()
+  const work = () => new Promise((resolve) => (setTimeout(resolve, 1_000), leads.resolve()))
+  const leading = store.lead('job', work)
+  await leads.promise
+  await store.close()
+  vi.advanceTimersByTime(1_000)
+  await expect(leading).rejects.toMatchObject({ code: 'ERR_KV_CLOSED' })
+}, 20_000)
 
 it('works when the timers are faked after its first use, with an earlier date', async () => {
   await store.close()
