@@ -24,7 +24,8 @@ export class Pollers {
   readonly #includes: (range: KeyRange, key: string) => boolean
   readonly #pollers = new Map<number, Poller>()
   readonly #groups = new Map<string, Group>()
-  readonly #due = new Set<number>()
+  /** The polls that have changes, each with the first revision that may concern it. */
+  readonly #due = new Map<number, Revision>()
 
   /** @param includes - returns whether a key is in a range */
   constructor(includes: (range: KeyRange, key: string) => boolean) {
@@ -68,24 +69,28 @@ export class Pollers {
       if (!names.some((name) => this.#includes(range, name))) continue
       for (const key of members) {
         const poller = this.#pollers.get(key)
-        if (poller !== undefined && revision >= poller.from) this.#due.add(key)
+        if (poller !== undefined && revision >= poller.from) this.#mark(key, revision)
       }
     }
   }
 
-  /** Marks all polls as due, because anything may have changed. */
-  changedAll(): void {
-    for (const key of this.#pollers.keys()) this.#due.add(key)
+  /** Marks all polls as due, because anything may have changed from `revision` on. */
+  changedAll(revision: Revision): void {
+    for (const key of this.#pollers.keys()) this.#mark(key, revision)
   }
 
-  /** Removes and returns the polls that have changes. */
+  #mark(key: number, revision: Revision): void {
+    if (!this.#due.has(key)) this.#due.set(key, revision)
+  }
+
+  /** Removes and returns the polls that have changes. Each begins at the first of them. */
   takeDue(): Due[] {
-    return this.#take(this.#due)
+    return this.#take(this.#due.keys())
   }
 
-  /** Removes and returns the polls that have timed out. */
-  takeLate(now: MonotonicMs): Due[] {
-    const late = [...this.#pollers].filter(([, { until }]) => now >= until)
+  /** Removes and returns the polls that have timed out, or that begin before `oldest`. */
+  takeLate(now: MonotonicMs, oldest: Revision = 0n): Due[] {
+    const late = [...this.#pollers].filter(([, { until, from }]) => now >= until || from < oldest)
     return this.#take(late.map(([key]) => key))
   }
 
@@ -93,7 +98,9 @@ export class Pollers {
     const found: Due[] = []
     for (const key of [...keys]) {
       const poller = this.#pollers.get(key)
-      if (poller !== undefined) found.push({ key, range: poller.range, from: poller.from })
+      if (poller === undefined) continue
+      const first = this.#due.get(key) ?? 0n
+      found.push({ key, range: poller.range, from: first > poller.from ? first : poller.from })
       this.remove(key)
     }
     return found

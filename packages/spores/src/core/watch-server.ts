@@ -45,7 +45,7 @@ export class WatchServer {
     let first = this.#revision + 1n
     if (first < compactRevision) {
       // These revisions are compacted or never existed, since a restored state skips revisions.
-      this.#pollers.changedAll()
+      this.#pollers.changedAll(first)
       first = compactRevision
     }
     for (let at = first; at <= revision; at++) {
@@ -56,8 +56,8 @@ export class WatchServer {
 
   /** Handles the replacement of the state by a snapshot. */
   restored(): void {
+    this.#pollers.changedAll(this.#revision + 1n)
     this.#revision = this.#state.revision
-    this.#pollers.changedAll()
   }
 
   /** Refuses polls as a node without a replica does, because a client would retry a busy one. */
@@ -74,14 +74,18 @@ export class WatchServer {
       this.#answer(key, this.#changes(range, from))
   }
 
-  /** Works like {@link flush}, and also answers the polls that have timed out. */
+  /**
+   * Works like {@link flush}, and also answers the polls that have timed out. It answers those in
+   * the older half of a full history too, so that their watches can resume at another replica.
+   */
   tick(now: MonotonicMs): void {
     this.flush()
     // No revision so far has touched the range of a poll that still waits, so none is searched.
     const next = this.#revision + 1n
-    for (const { key, range, from } of this.#pollers.takeLate(now)) {
-      const maySkip = from < next && from >= this.#state.compactRevision
-      this.#answer(key, this.#changes(range, maySkip ? next : from))
+    const { compactRevision } = this.#state
+    const middle = compactRevision === 0n ? 0n : (compactRevision + this.#revision) / 2n
+    for (const { key, range, from } of this.#pollers.takeLate(now, middle)) {
+      this.#answer(key, this.#changes(range, from < next ? next : from))
     }
   }
 

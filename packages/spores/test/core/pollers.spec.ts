@@ -41,8 +41,8 @@ describe('a poller', () => {
   it('becomes due when everything may have changed', () => {
     pollers.add(1, { range: A, from: 5n, until: 100 })
     pollers.add(2, { range: { prefix: 'b' }, from: 99n, until: 100 })
-    pollers.changedAll()
-    expect(keysOf(pollers.takeDue())).toEqual([1, 2])
+    pollers.changedAll(7n)
+    expect(pollers.takeDue().map(({ from }) => from)).toEqual([7n, 99n])
   })
 
   it('times out at its deadline, and no earlier', () => {

@@ -113,6 +113,28 @@ describe('a poll', () => {
     expect(seen(scene.answer(waiting))).toEqual([[], 4n])
   })
 
+  it('survives the compaction of revisions that did not touch its range while it waited', () => {
+    const scene = after(1)
+    const [quiet, changed] = ['x', 'a'].map((key) => scene.ask(poll(2n, 1_000, { key })))
+    for (const key of ['b', 'b', 'b', 'a']) change(scene, key)
+    scene.applied({ type: 'compact', revision: 4n })
+    scene.tick(1_000)
+    expect(seen(scene.answer(changed!))).toEqual([['5: a'], 6n])
+    expect(seen(scene.answer(quiet!))).toEqual([[], 6n])
+  })
+
+  it('is told of progress while another member still has its revision', () => {
+    const scene = after(10)
+    scene.applied({ type: 'compact', revision: 2n })
+    const key = scene.ask(poll(11n))
+    for (let count = 0; count < 8; count++) change(scene, 'b')
+    scene.tick(1)
+    expect(scene.answer(key)).toBeUndefined()
+    scene.applied({ type: 'compact', revision: 6n })
+    scene.tick(2)
+    expect(seen(scene.answer(key))).toEqual([[], 19n])
+  })
+
   it('is dropped when it is cancelled', () => {
     const scene = after(1)
     const key = scene.ask(poll(2n))

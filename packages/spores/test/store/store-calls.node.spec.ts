@@ -71,6 +71,17 @@ function keyCases(open: Open): void {
     expect(seen).toEqual(['w/present 1', ...ended])
   })
 
+  it('keeps the watch of a quiet prefix while other keys fill the history', async () => {
+    const store = await open()
+    await store.put('quiet', 'before')
+    const watch = store.watch('quiet')[Symbol.asyncIterator]()
+    await watch.next()
+    const next = watch.next()
+    for (let count = 0; count < 20; count++) await store.put('busy', new Uint8Array(2 ** 20))
+    await store.put('quiet', 'after')
+    expect((await next).value).toEqual({ key: 'quiet', value: 'after' })
+  })
+
   it('refuses alike', async () => {
     const store = await open({ quotaBytes: 2 ** 20 })
     const codeOf = (call: Promise<unknown>) => call.catch((error: { code: string }) => error.code)
