@@ -53,6 +53,8 @@ export function createPrimary(
 /** A node whose replica also serves requests that have not come over its transports. */
 export interface ServingPrimary extends Primary, WithKeySpaces {
   readonly state: GroupClient
+  /** The leader, as far as this node's replica knows. */
+  readonly leader: NodeId | undefined
   /** Returns what the replica knows of its group, if one is open. */
   ownGroup(): OwnGroup | undefined
   /** Closes the replica, runs `work` on its directory, and opens the newest group there. */
@@ -137,6 +139,10 @@ class NodePrimary implements ServingPrimary {
 
   get leases(): PrimaryLeases {
     return this.#leases
+  }
+
+  get leader(): NodeId | undefined {
+    return this.#local.replica?.leader
   }
 
   keySpace(name: string): KeySpace {

@@ -2,6 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Clock } from '@mycelium/interface'
 import { requestDenial } from '../core/client-rights.ts'
+import { isSurelyRefused } from '../core/client-session.ts'
 import { dataBytesOf, fitAnswers } from '../core/fit-answers.ts'
 import type { PrimaryAnswer, PrimaryRequest } from '../core/model.ts'
 import { failed } from '../core/outcomes.ts'
@@ -16,6 +17,7 @@ import {
 } from './client-limits.ts'
 
 const BUSY = failed({ code: 'busy' })
+const NOT_LEADER = failed({ code: 'not-leader' })
 const MINUTE_MS = 60_000
 
 export interface ClientRequestsDeps {
@@ -24,6 +26,8 @@ export interface ClientRequestsDeps {
   serve(requests: readonly AskedRequest[], signal: AbortSignal): Promise<readonly PrimaryAnswer[]>
   /** Returns whether the client leaves too many responses unread. */
   isBehind(): boolean
+  /** Returns whether this member follows a leader, without which a watch here would stall. */
+  getsChanges(): boolean
   /** Counts the waiting polls of all clients. */
   readonly polls: { count: number }
 }
@@ -67,16 +71,25 @@ export class ClientRequests {
       for (const [place, { at }] of slice.entries()) answers[at] = served[place]
       for (const answer of served) bytes += dataBytesOf(answer)
     }
+    for (const { request, at } of allowed) {
+      // A client asks again and again during an election.
+      if (request.type === 'open-session' && isSurelyRefused(answers[at] ?? BUSY)) {
+        this.#sessions.count--
+      }
+    }
     return answers.map((answer) => answer ?? BUSY)
   }
 
   #refusalOf(request: PrimaryRequest): PrimaryAnswer | undefined {
     const reason = requestDenial(request)
     if (reason !== undefined) return failed({ code: 'denied', reason })
+    if (request.type === 'poll' && !this.#deps.getsChanges()) return NOT_LEADER
     if (request.type !== 'open-session') return undefined
     const now = this.#deps.clock.now()
     if (now >= this.#sessions.until) this.#sessions = { count: 0, until: now + MINUTE_MS }
-    return this.#sessions.count++ < CLIENT_SESSIONS_A_MINUTE_MAX ? undefined : BUSY
+    if (this.#sessions.count >= CLIENT_SESSIONS_A_MINUTE_MAX) return BUSY
+    this.#sessions.count++
+    return undefined
   }
 
   /** Only a poll that is alone waits. Beyond the limit it does not, and its client polls again. */

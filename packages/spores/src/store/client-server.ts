@@ -37,6 +37,8 @@ export interface ClientServerInit {
   readonly self: NodeId
   /** Returns the members that a client should dial. */
   readonly members: () => readonly NodeId[]
+  /** Returns whether this member has been removed from the store. */
+  readonly isRemoved: () => boolean
 }
 
 /** The policy of a store. What a client may ask is decided before: see `core/client-rights.ts`. */
@@ -98,6 +100,7 @@ export class ClientServer {
       clock,
       serve: (asked, signal) => primary.serve(link.peer, asked, signal),
       isBehind: () => link.isFull,
+      getsChanges: () => this.#getsChanges(),
       polls: this.#polls,
     })
     const limits = { messageBytesMax: CLIENT_MESSAGE_BYTES_MAX, handlersMax: CLIENT_REQUESTS_MAX }
@@ -107,6 +110,13 @@ export class ClientServer {
     )
     transport.handle((_, message, { signal }) => requests.answer(message, signal))
     return transport
+  }
+
+  /** A learner never campaigns, so it remembers a leader from which it is cut off. */
+  #getsChanges(): boolean {
+    const { leader } = this.#deps.primary
+    if (leader === undefined || this.#init.isRemoved()) return false
+    return leader === this.#init.self || this.#deps.links.peers().includes(leader)
   }
 }
 

@@ -69,7 +69,7 @@ async function openMember(options: StoreOptions): Promise<Store> {
   )
   const clients: ClientServer = new ClientServer(
     { clock, logger, links, primary },
-    { self, members: () => roster.contacts() },
+    { self, members: () => roster.contacts(), isRemoved: () => roster.isRemoved },
   )
   await opening.use(primary).start()
   await channels.start()

@@ -1,6 +1,8 @@
 import { once } from 'node:events'
-import { expect, it } from 'vitest'
-import { connectStore, type StoreChange } from '../../src/index.ts'
+import { expect, it, vi } from 'vitest'
+import { connectStore, type Store, type StoreChange } from '../../src/index.ts'
+import { PATIENT } from '../node-kit.ts'
+import { rawClient } from './raw-client.ts'
 import { createStoreKit } from './store-kit.ts'
 
 it('a client that knows one member follows the leader, and its watch misses nothing', async () => {
@@ -69,3 +71,28 @@ it("a client's watch ends if the store is founded again, and its calls go on", a
   expect(await client.increment('n')).toBe(1)
   expect(await client.get('n', { consistency: 'stale' })).toBe('1')
 })
+
+it('a member that is removed or has lost its leader sends watches to the others', async () => {
+  const kit = await createStoreKit(3)
+  const [removed, ...others] = (await kit.openAll()) as [Store, Store, Store]
+  const token = await removed.createToken()
+  const expectPoll = async (member: Store, answer: object): Promise<void> => {
+    const raw = await rawClient({ member: member.self, token })
+    const poll = { type: 'poll', range: { key: 'k' }, from: 1n, waitMs: 0 } as const
+    await vi.waitFor(async () => expect(await raw.ask([poll])).toMatchObject([answer]), PATIENT)
+  }
+  const [served, refused] = [{ type: 'changes' }, { why: { code: 'not-leader' } }]
+  await expectPoll(removed, served)
+  const staying: Store[] = []
+  for (const [at, before] of others.entries()) {
+    await before.close()
+    const store = await kit.open(at + 1, { members: kit.members.slice(1) })
+    await store.ready()
+    staying.push(store)
+  }
+  const [first, second] = staying as [Store, Store]
+  await expectPoll(removed, refused)
+  await expectPoll(first, served)
+  await second.close()
+  await expectPoll(first, refused)
+}, 240_000)
