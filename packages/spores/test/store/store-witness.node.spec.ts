@@ -6,8 +6,8 @@ import { describe, expect, it } from 'vitest'
 import type { Store } from '../../src/index.ts'
 import { createStoreKit, type StoreKit, untilStatus } from './store-kit.ts'
 
-async function witnessOf(kit: StoreKit): Promise<ReturnType<typeof openWitness>> {
-  const folder = join(kit.optionsOf(0).directory, '..', 'witness')
+async function witnessOf(kit: StoreKit, name = 'witness'): Promise<ReturnType<typeof openWitness>> {
+  const folder = join(kit.optionsOf(0).directory, '..', name)
   await mkdir(folder)
   return openWitness(pathToFileURL(folder).href)
 }
@@ -40,6 +40,24 @@ describe('two members and a witness', { timeout: 240_000 }, () => {
     for (const index of [0, 1]) {
       await stores[index]?.close()
       await (stores[index] = await kit.open(index, { witness })).ready()
+    }
+    await stores[0]?.close()
+    await stores[1]?.ready()
+    expect(await stores[1]?.get('key')).toBe('value')
+  })
+
+  it.for(['another witness', 'a third member'])('are ready once %s votes', async (next) => {
+    const kit = await createStoreKit(3)
+    const pair = { members: kit.members.slice(0, 2), witness: await witnessOf(kit) }
+    const stores = await Promise.all([0, 1].map((index) => kit.open(index, pair)))
+    await Promise.all(stores.map((store) => store.ready()))
+    await stores[1]?.put('key', 'value')
+    const isGrowing = next === 'a third member'
+    const options = isGrowing ? {} : { ...pair, witness: await witnessOf(kit, 'next') }
+    if (isGrowing) await kit.open(2)
+    for (const index of [0, 1]) {
+      await stores[index]?.close()
+      await (stores[index] = await kit.open(index, options)).ready()
     }
     await stores[0]?.close()
     await stores[1]?.ready()

@@ -2,11 +2,13 @@
  * Decides whether a member of a store is ready, which means that the next one may be stopped. A
  * member that is merely down is no obstacle, because the others must be able to start without it.
  */
+import type { NodeId } from '@mycelium/interface'
 import { VOTERS_MAX } from '../../constants.ts'
 import { nodeOf } from '../leader-membership.ts'
 import type { PairLimit, PairStanding } from '../pair-standing.ts'
 import { votersWanted } from '../plan-members.ts'
 import type { Listing } from '../plan-removals.ts'
+import { addressOf, isWitness } from '../witness-names.ts'
 import {
   answers,
   groupOf,
@@ -126,9 +128,19 @@ function votersObstacle(survey: Survey, { group, listing, wanted }: Parts): stri
   const seats = fit.size + Number(listing.hasWitness && running.length === 2)
   const due = Math.max(wanted.voters, votersWanted(seats, VOTERS_MAX))
   if (voters.length < due) return `the store has ${voters.length} of ${due} voters`
+  const third = voters.find(isWitness)
+  if (third !== undefined && (fit.size > 2 || isDisowned(survey, third, nodesOf(voters)))) {
+    return 'the former witness still votes'
+  }
   // A voter that has not applied the last change still needs a majority of the former voters.
   const isCurrent = (one: ReplicaNote): boolean =>
     one.votersOutgoing.length === 0 && votersOf(one).join() === voters.join()
   const own = replicas.filter(({ raftId }) => voters.includes(raftId))
   return [group, ...own].every(isCurrent) ? undefined : 'the voters are changing'
+}
+
+/** Returns whether both members of a pair were opened without the witness that votes. */
+function isDisowned(survey: Survey, third: string, pair: readonly NodeId[]): boolean {
+  const notes = pair.map((node) => noteOf(survey, node))
+  return notes.every((note) => note !== undefined && note.witness !== addressOf(third).place)
 }
