@@ -73,19 +73,21 @@ export class StateMachine {
     try {
       const edit = state.edit()
       const approved: string[] = []
-      let isReducer = false
+      const results: unknown[] = []
       const outcomes = commands.map((json): Outcome => {
         const command: unknown = JSON.parse(json)
         const objection = this.#objectionTo(edit.value, command, { proposer })
         if (objection !== undefined) return objection
         approved.push(json)
         const result = this.#apply(edit.value, command, { proposer })
-        isReducer ||= result !== edit.value && hasShapeOf(result, state, edit.value)
+        if (result !== edit.value) results.push(result)
         // A later command may change what the result refers to.
         return { result: copyOf(result) }
       })
       const after = edit.finish().hash
-      if (isReducer && after === state.hash) warnOnce('MYCELIUM_MISUSE', REDUCER_WARNING)
+      if (after === state.hash && results.some((result) => hasShapeOf(result, state, edit.value))) {
+        warnOnce('MYCELIUM_MISUSE', REDUCER_WARNING)
+      }
       return { data: Buffer.from(`{"commands":[${approved.join()}],"state":"${after}"}`), outcomes }
     } catch (error) {
       if (commands.length > 1)

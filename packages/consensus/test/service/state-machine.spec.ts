@@ -37,6 +37,16 @@ test('an incremental command leaves what it does not change uncopied', () => {
   expect(Object.isFrozen(after.log[0])).toBe(true)
 })
 
+test('a command that changes the state does not parse it again for the warning', () => {
+  const apply = (state: unknown): object => ({ length: (state as Bank).log.push(0) })
+  const machine = new StateMachine({ initial: BANK, apply })
+  const state = machine.load(machine.initial)
+  const parse = vi.spyOn(JSON, 'parse')
+  onTestFinished(() => parse.mockRestore())
+  machine.draft(state, ['0'], proposer)
+  expect(parse.mock.calls.filter(([text]) => text === machine.initial)).toHaveLength(1)
+})
+
 test('a result may contain parts of an incremental state, and console.log shows them', () => {
   const { outcome } = decide(BANK, (state) => [state.accounts, inspect(state)])
   expect(outcome).toEqual({ result: [BANK.accounts, inspect(BANK)] })
