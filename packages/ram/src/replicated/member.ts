@@ -115,7 +115,10 @@ export class Member extends TypedTarget<ReplicatedMemoryEvents> implements Repli
   async ready(options?: AbortOptions): Promise<void> {
     checkOptions('ready', options, ABORT_OPTIONS)
     const signal = AbortSignal.any([this.#closing.signal].concat(options?.signal ?? []))
-    for (; ; await pause(READY_POLL_MS, signal, this.#config.cluster.clock)) {
+    const { cluster } = this.#config
+    // The record of the holders is in the store, which the next stop must not lose either.
+    await cluster.ready?.({ signal })
+    for (; ; await pause(READY_POLL_MS, signal, cluster.clock)) {
       signal.throwIfAborted()
       if (this.#role === 'joining') continue
       try {

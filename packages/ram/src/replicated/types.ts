@@ -20,6 +20,8 @@ export interface MemoryCluster {
   readonly channels: BulkChannelProvider
   /** With this, the cluster's `ready` and its removal of members wait for the memory. */
   readonly changes?: MemberChanges
+  /** Resolves when the cluster lets another member stop. A memory's `ready` awaits it. */
+  ready?(options?: AbortOptions): Promise<void>
 }
 
 /** The options of `replicate`. All but `address` should be the same on every member. */
@@ -97,8 +99,9 @@ export interface ReplicatedMemory extends AsyncDisposable, TypedEvents<Replicate
   /** How often the memory has started again with zeros. It is known once `ready` has resolved. */
   readonly resets: number
   /**
-   * Resolves when this member holds every acknowledged update, so that any other member may stop.
-   * Rejects with `ERR_RAM_CLOSED`, or with the error that has closed the memory.
+   * Resolves when the cluster is ready and this member holds every acknowledged update, so that any
+   * other member may stop. Rejects with `ERR_RAM_CLOSED`, or with the error that has closed the
+   * memory.
    */
   ready(options?: AbortOptions): Promise<void>
   /**

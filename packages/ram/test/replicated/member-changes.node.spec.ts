@@ -63,7 +63,8 @@ async function createMembers(count: number, standbysMin: number) {
   await Promise.all(first.map((cluster) => cluster.ready({ voters: 3 })))
   expect(await countOn()).toBe(1)
   await Promise.all([...running.values()].map(({ memory }) => memory!.ready()))
-  return { addresses, start, stop, openMember, openMemory, countOn }
+  const erase = (index: number) => rm(join(root, String(index)), { recursive: true })
+  return { addresses, erase, start, stop, openMember, openMemory, countOn }
 }
 
 it("a rolling restart that waits only for the store's ready loses nothing", LONG, async () => {
@@ -76,6 +77,21 @@ it("a rolling restart that waits only for the store's ready loses nothing", LONG
     await cluster.ready({ voters: 3 })
     expect([undefined, former]).not.toContain(await recordedProcessOf(cluster))
     expect(memory.resets).toBe(0)
+  }
+  expect(await members.countOn()).toBe(2)
+})
+
+it("a memory's ready waits for the vote of an emptied member", LONG, async () => {
+  const members = await createMembers(3, 1)
+  for (const index of [0, 1, 2]) {
+    await members.stop(index)
+    await members.erase(index)
+    const cluster = await members.openMember(index, [0, 1, 2])
+    let isAsked = false
+    // Only the store's `ready` asks its holds.
+    cluster.changes.hold(() => void (isAsked = true))
+    await (await members.openMemory(index)).ready()
+    expect(isAsked).toBe(true)
   }
   expect(await members.countOn()).toBe(2)
 })
