@@ -102,8 +102,9 @@ export interface Storage extends AsyncDisposable {
   /** Returns the ids of all volumes, sorted. */
   list(options?: AbortOptions): Promise<string[]>
   /**
-   * Resolves when this member's replicas are in sync and no leaving member has one, so that any
-   * other member may stop. Meanwhile it opens the volumes that need this and that nobody has open.
+   * Resolves when the cluster is ready, this member's replicas are in sync and no leaving member
+   * has one, so that any other member may stop. Meanwhile it opens the volumes that need this and
+   * that nobody has open.
    */
   ready(options?: AbortOptions): Promise<void>
   /** Closes the open volumes, and stops serving replicas. It leaves the cluster open. */

@@ -121,6 +121,8 @@ class MemberStorage implements Storage {
   async ready(options?: AbortOptions): Promise<void> {
     checkOptions('storage.ready', options, ABORT_OPTIONS)
     const signal = this.#signalOf(options)
+    // The records of the volumes are in the store, which the next stop must not lose either.
+    await this.#patiently(signal, () => this.#cluster.ready({ signal }))
     const check = (): Promise<unknown> => unlessAborted(this.#repairs.check(), signal)
     while ((await this.#patiently(signal, check)) !== undefined) {
       await pause(RETRY_MS, signal, this.#cluster.clock)

@@ -124,6 +124,11 @@ export class VolumeRepairs {
     const isReachable = (node: NodeId): boolean => members.reachable.includes(node)
     const on = record.copies.map(({ node }) => node).filter(isReachable)
     const snapshots = on.length > 0 ? await engine.snapshots.list(id, { on, signal }) : new Map()
+    const silent = on.find((node) => !snapshots.has(node) && members.leaving.includes(node))
+    if (silent !== undefined) {
+      const wait = `may have snapshots on ${silent}: open its storage, or stop that member`
+      return { id, isHeld, wait, isPossible: false }
+    }
     const lost = snapshotLostBy(snapshots, plan.nodes)
     if (lost !== undefined) {
       const wait = `has the snapshot ${lost} only on leaving members: remove the snapshot`

@@ -49,7 +49,7 @@ async function createMembers(count: number) {
     start,
     stop,
     at: (index: number): Member => running.get(index)!,
-    eraseVolumes: (index: number) => rm(join(root, String(index), 'volumes'), { recursive: true }),
+    erase: (index: number, part = '') => rm(join(root, String(index), part), { recursive: true }),
   }
 }
 
@@ -75,12 +75,23 @@ test('a closed volume survives when each member in turn loses its replicas', LON
   expect(await members.at(2).storage.list()).toEqual(['web'])
   for (const index of [0, 1, 2]) {
     await members.stop(index)
-    await members.eraseVolumes(index)
+    await members.erase(index, 'volumes')
     const { cluster, storage } = await members.start(index)
     await (index === 1 ? storage.ready() : cluster.ready({ voters: 3 }))
   }
   await using volume = await members.at(0).storage.open('web', { key })
   expect(await volume.read(0, 4096)).toEqual(BLOCK)
+})
+
+test("a storage's ready waits for the vote of an emptied member", LONG, async () => {
+  const members = await createMembers(3)
+  for (const index of [0, 1, 2]) {
+    await members.stop(index)
+    await members.erase(index)
+    const { cluster, storage } = await members.start(index)
+    await storage.ready()
+    expect(await cluster.increment('restarts')).toBe(index + 1)
+  }
 })
 
 test('a volume is created without a member that is down, which catches up', LONG, async () => {
@@ -135,4 +146,25 @@ test('a repair that cannot end holds the removal, and yields to a program', LONG
   const other = members.at(holder === cluster.self ? 0 : 1)
   await using volume = await other.storage.open('web')
   expect(await volume.read(0, 4096)).toEqual(BLOCK)
+})
+
+test('no replica leaves a running member whose snapshots are unknown', LONG, async () => {
+  const members = await createMembers(4)
+  const [staying, leaving] = [members.at(0).cluster.self, members.at(2).cluster.self]
+  {
+    const { storage } = members.at(2)
+    await using volume = await storage.open('web', { create: { ...create, replicas: 1 } })
+    await volume.takeSnapshot('first')
+    await volume.moveTo([leaving, staying])
+  }
+  await members.at(2).storage.close()
+  await members.start(3, [0, 1, 3])
+  for (const index of [0, 1]) {
+    await members.stop(index)
+    const { cluster } = await members.start(index, [0, 1, 3])
+    if (index === 0) await cluster.ready()
+  }
+  const statuses = (): string => [0, 1].map((at) => members.at(at).cluster.status().message).join()
+  await vi.waitFor(() => expect(statuses()).toContain(`may have snapshots on ${leaving}`), PATIENCE)
+  expect(await replicasOf(members.at(0).storage, 'web')).toEqual(inSyncOn([leaving, staying]))
 })
