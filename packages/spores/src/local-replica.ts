@@ -210,7 +210,7 @@ export class LocalReplica {
       void asked.then((answers) => settle(answers.length > 0))
     }
     const probeExtensions: ReplicaDeps['probeExtensions'] = (node, settle) => {
-      const asked = askExtensions(async (one) => (await this.askPeer(node, [one]))[0], false)
+      const asked = askExtensions(async (one) => (await this.#send(node, [one]))[0], false)
       void asked.then((answer) => settle(typeof answer === 'string' ? answer : 'able'))
     }
     const probes = { probe, probeExtensions }
@@ -352,16 +352,20 @@ export class LocalReplica {
     peer: NodeId,
     requests: readonly PrimaryRequest[],
   ): Promise<readonly PrimaryAnswer[]> {
-    const { primary } = this.#deps.transports
     try {
-      return await this.#within(SEARCH_TIMEOUT_MS, async (signal) =>
-        peer === primary.self
-          ? await this.ask(requests, signal)
-          : decodeAnswers(await primary.request(peer, encodeRequests(requests), { signal })),
-      )
+      return await this.#send(peer, requests)
     } catch {
       return [] // the next attempt picks a peer again
     }
+  }
+
+  #send(peer: NodeId, requests: readonly PrimaryRequest[]): Promise<readonly PrimaryAnswer[]> {
+    const { primary } = this.#deps.transports
+    return this.#within(SEARCH_TIMEOUT_MS, async (signal) =>
+      peer === primary.self
+        ? await this.ask(requests, signal)
+        : decodeAnswers(await primary.request(peer, encodeRequests(requests), { signal })),
+    )
   }
 
   async #within<T>(ms: number, work: (signal: AbortSignal) => Promise<T>): Promise<T> {

@@ -3,30 +3,36 @@
  * them. An older version rejects a whole message with a request that it does not know, so the other
  * calls in it would fail too, with an unknown outcome.
  */
-import { KeyValueDeniedError, KeyValueUnavailableError, type NodeId } from '@mycelium/interface'
+import {
+  KeyValueDeniedError,
+  KeyValueUnavailableError,
+  type NodeId,
+  TransportRefusedError,
+} from '@mycelium/interface'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import { ASK_TIMEOUT_MS, CALL_TIMEOUT_MS, PAUSE_MS_MIN, PAUSE_SHARE } from '../constants.ts'
 import type { PrimaryAnswer, PrimaryRequest } from '../core/model.ts'
-import { MixedVersionsError } from '../errors.ts'
+import { MixedVersionsError, SporesWireError } from '../errors.ts'
 import { reasonOf } from './failures.ts'
 import type { GroupCaller } from './group-caller.ts'
 import { REQUEST_HEAD_BYTES } from './watch-poller.ts'
 
 /**
- * Asks a node for the extensions. It is `older` if it leaves that unanswered before and after it
- * answers a request that all versions know.
+ * Asks a node for the extensions. It is `older` if it cannot decode the request, and `silent` after
+ * any other failure.
  *
- * @param ask - sends a request in its own message, and resolves to undefined without a response
+ * @param ask - sends a request in its own message
  */
 export async function askExtensions(
   ask: (request: PrimaryRequest) => Promise<PrimaryAnswer | undefined>,
   isWanted: boolean,
 ): Promise<PrimaryAnswer | 'older' | 'silent'> {
-  const request = { type: 'extensions', isWanted } as const
-  const answer = await ask(request)
-  if (answer !== undefined) return answer
-  if ((await ask({ type: 'members' })) === undefined) return 'silent'
-  return (await ask(request)) ?? 'older'
+  try {
+    return (await ask({ type: 'extensions', isWanted })) ?? 'silent'
+  } catch (error) {
+    const code = error instanceof TransportRefusedError ? error.remoteCode : undefined
+    return code === SporesWireError.kind.code ? 'older' : 'silent'
+  }
 }
 
 export class ExtensionsOpener {
@@ -90,12 +96,8 @@ export class ExtensionsOpener {
     return await found.promise
   }
 
-  async #ask(node: NodeId, request: PrimaryRequest): Promise<PrimaryAnswer | undefined> {
+  async #ask(node: NodeId, request: PrimaryRequest): Promise<PrimaryAnswer> {
     const timeout = { clock: this.#caller.clock, ms: ASK_TIMEOUT_MS }
-    try {
-      return await withTimeout(timeout, (signal) => this.#caller.askOne(node, request, signal))
-    } catch {
-      return undefined // `askExtensions` finds out why
-    }
+    return await withTimeout(timeout, (signal) => this.#caller.askOne(node, request, signal))
   }
 }

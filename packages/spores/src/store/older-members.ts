@@ -11,13 +11,8 @@ import { decodeAnswers, encodeRequests } from '../wire.ts'
  * @throws {MixedVersionsError} `ERR_SPORES_MIXED_VERSIONS`
  */
 export async function refuseOlderMembers(transport: MessageTransport): Promise<void> {
-  const ask = async (peer: NodeId, request: PrimaryRequest): Promise<PrimaryAnswer | undefined> => {
-    try {
-      return decodeAnswers(await transport.request(peer, encodeRequests([request])))[0]
-    } catch {
-      return undefined // `askExtensions` finds out why
-    }
-  }
+  const ask = async (peer: NodeId, request: PrimaryRequest): Promise<PrimaryAnswer | undefined> =>
+    decodeAnswers(await transport.request(peer, encodeRequests([request])))[0]
   await Promise.all(
     transport.peers().map(async (peer) => {
       const answer = await askExtensions((request) => ask(peer, request), false)
