@@ -2,7 +2,7 @@ import { KeyValueUnavailableError, type MessageTransport } from '@mycelium/inter
 import { pause } from '@mycelium/interface/system'
 import type { GroupClient } from '../client/primary-client.ts'
 import { PAUSE_MS_MAX } from '../constants.ts'
-import { areRivals } from '../group.ts'
+import { supersedes } from '../group.ts'
 
 /**
  * Asks the leader for its group whenever a client has connected to a member. If all members have
@@ -22,8 +22,10 @@ export function followGroup(
         const answer = await client.ask({ type: 'members' })
         isAsking = false
         if (answer.type !== 'members') return
-        if (areRivals(answer.view.group, known)) client.forgetGroup()
-        known = answer.view.group
+        const { group } = answer.view
+        if (known !== undefined && group !== known && !supersedes(group, known))
+          client.forgetGroup()
+        known = group
       } catch (error) {
         // Any other error says that the client is closed.
         isAsking = error instanceof KeyValueUnavailableError

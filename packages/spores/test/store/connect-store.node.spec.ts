@@ -56,9 +56,11 @@ it('a client with a signal waits for a member that starts later', async () => {
   expect(await client.get('absent')).toBeUndefined()
 })
 
-it("a client's watch ends if the store is founded again, and its calls go on", async () => {
+it.for(['new', 'restored'])('a watch ends if a %s store is founded again', async (kind) => {
   const kit = await createStoreKit(1)
   const first = await kit.open(0)
+  await first.ready()
+  if (kind === 'restored') await first.recover()
   const client = await kit.connect(first)
   for (const value of ['a', 'b', 'c']) await client.put('k', value)
   const watch = client.watch('k')[Symbol.asyncIterator]()
@@ -90,9 +92,12 @@ it('a member that is removed or has lost its leader sends watches to the others'
     await store.ready()
     staying.push(store)
   }
-  const [first, second] = staying as [Store, Store]
   await expectPoll(removed, refused)
-  await expectPoll(first, served)
-  await second.close()
-  await expectPoll(first, refused)
+  // Of two members, only one votes.
+  const findLeader = () => staying.find((store) => store.status().isLeader)
+  const leader = await vi.waitUntil(findLeader, PATIENT)
+  const other = staying.find((store) => store !== leader) as Store
+  await expectPoll(other, served)
+  await leader.close()
+  await expectPoll(other, refused)
 }, 240_000)
