@@ -2,7 +2,7 @@
 import { createPrivateKey, createPublicKey, hkdfSync, scryptSync } from 'node:crypto'
 import { X509Certificate } from 'node:crypto'
 import { buildCertificate } from '@mycelium/identity/x509'
-import type { NodeId } from '@mycelium/interface'
+import type { KeyRange, NodeId } from '@mycelium/interface'
 import { decodeLeaseEntry, type LeaseRequest, tokenWith } from '@mycelium/lease/core'
 import { certifyNodeKey, createTlsChannels } from '@mycelium/rhizomorph'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -13,6 +13,7 @@ import { deriveMemberKeys } from '../../src/store/member-keys.ts'
 import { LINK_PURPOSE } from '../../src/store/member-links.ts'
 import { parseAddress } from '../../src/store/store-config.ts'
 import { decodeToken, encodeToken, subjectOf } from '../../src/store/token.ts'
+import { PATIENT } from '../node-kit.ts'
 import { rawChannels, rawClient } from './raw-client.ts'
 import { createStoreKit, SECRET } from './store-kit.ts'
 
@@ -180,6 +181,46 @@ describe('with a token, nobody can', () => {
     await client.state.transact({ compare: [], success })
     expect(await store.get('mine')).toBeUndefined()
     expect(await store.state.get('leases/job')).toBeDefined()
+  })
+
+  it("change the store's own keys by a TTL, a counter, a range, a branch or a grant", async () => {
+    const { kit, store } = await scene()
+    const client = await kit.connect(store)
+    const key = 'leases/volume/web'
+    await store.leases.acquire('volume/web', { ttlMs: 60_000, record: RECORD, expectVersion: 0n })
+    const before = await client.state.get(key)
+    const { leaseId } = await client.state.grant(60_000)
+    const remove = (range: KeyRange) =>
+      client.state.transact({ compare: [], success: [{ type: 'delete', range }] })
+    const failure = [{ type: 'put', key, value: RECORD }] as const
+    const calls = [
+      client.put(key, 'x', { ttlMs: 1 }),
+      client.put(key, 'x', { leaseId }),
+      client.increment('leases/ram/new'),
+      client.compareAndSwap(key, before?.value, undefined, { ttlMs: 1 }),
+      client.deletePrefix('leases/volume/'),
+      client.state.transact({ compare: [{ key, modRevision: 0n }], success: [], failure }),
+      remove({ start: key, end: `${key}\0` }),
+    ]
+    const denied = { reason: { code: 'ERR_KV_DENIED' } }
+    expect(await Promise.allSettled(calls)).toMatchObject(calls.map(() => denied))
+    await remove({ start: key, end: 'z' })
+    await client.deletePrefix('leases')
+    await client.state.revoke(leaseId)
+    expect(await client.state.get(key)).toEqual(before)
+  })
+
+  it('move the time by which keys expire', async () => {
+    const { store, target } = await scene()
+    await store.put('login', 'ada', { ttlMs: 86_400_000 })
+    const raw = await rawClient(target)
+    const [opened] = await raw.ask([{ type: 'open-session' }])
+    const session = opened?.type === 'session' ? opened.session : 0
+    const operation = { type: 'increment', key: 'n', by: 1, atMs: 2 ** 50 } as const
+    await raw.ask([{ type: 'execute', session, sequence: 1, answeredBelow: 1, operation }])
+    await store.put('brief', '', { ttlMs: 1 })
+    await vi.waitFor(async () => expect(await store.get('brief')).toBeUndefined(), PATIENT)
+    expect([await store.get('n'), await store.get('login')]).toEqual(['1', 'ada'])
   })
 
   it.for(['volume/web', 'ram/counters'])('change the lease %s', async (name) => {
