@@ -129,7 +129,7 @@ export class WatchFeed {
       })
     } else {
       const changes = await this.#ports.read(this.#next, signal)
-      this.#isLive = changes.batches.length === 0 && changes.next === this.#next
+      this.#isLive = changes.batches.length === 0
       this.#add(changes)
     }
   }

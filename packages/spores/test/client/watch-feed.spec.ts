@@ -155,6 +155,15 @@ describe('a watch from a revision', () => {
     feed.end()
   })
 
+  it('long-polls although other keys change between any two reads', async () => {
+    const history = new History()
+    history.read = (from) => turn().then(() => ({ batches: [], next: from + 1n }))
+    const feed = new WatchFeed(history, 1n)
+    for (let turns = 0; turns < 5; turns++) await turn()
+    feed.end()
+    expect(history.calls).toEqual(['wait 2'])
+  })
+
   it('reports no progress before its start revision is reached', async () => {
     const history = new History()
     const feed = new WatchFeed(history, 100n)
