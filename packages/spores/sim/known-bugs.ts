@@ -51,7 +51,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a lease that renews late can be seized',
-    file: LEASE_TABLE,
+    file: 'lease/src/core/table-lease.ts',
     right: '&& termsOf(token).lasts',
     wrong: '&& termsOf(token).renewsLate === true',
     seed: 1,
@@ -85,8 +85,8 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'a new leader does not count leases as renewed',
     seed: 15,
     file: LEADER_LEASES,
-    right: 'new LeaseTable(leases, now, { epochFloor })',
-    wrong: 'new LeaseTable(leases, now - 60_000, { epochFloor })',
+    right: 'new LeaseTable(leases, now,',
+    wrong: 'new LeaseTable(leases, now - 60_000,',
   },
   {
     name: 'a new leader takes charge before an entry of its term is applied',
@@ -110,8 +110,8 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'epochs are not above the floor after a restore',
     seed: 24,
     file: LEADER_LEASES,
-    right: 'new LeaseTable(leases, now, { epochFloor })',
-    wrong: 'new LeaseTable(leases, now, { epochFloor: 0n })',
+    right: '{ epochFloor, waitersMax',
+    wrong: '{ epochFloor: 0n, waitersMax',
   },
   {
     name: 'leases are granted at once after a restore',
@@ -179,7 +179,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'a member that restarts reads changes that are compacted',
     seed: 5,
-    file: SERVER,
+    file: 'spores/src/core/watch-server.ts',
     right: 'first = compactRevision',
     wrong: 'first += 0n',
   },
