@@ -53,7 +53,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'progress of a link is not counted',
     seed: 2,
     file: SESSION,
-    right: 'for (const fragment of link.arrived(frame.linkBytes, now, this.#isDelaying))',
+    right: 'for (const fragment of link.arrived(frame.linkBytes, now, this.#delayMs > 0))',
     wrong: 'for (const fragment of [])',
   },
   {
