@@ -95,6 +95,8 @@ export class LeaderSearch {
 
   /** Records that `by` served a request that only a leader can serve. */
   served(by: NodeId): void {
+    // After a restore, the leader refuses leases for a minute, but it serves keys meanwhile.
+    if (this.#leader === undefined) this.#pause.end()
     if (by !== this.#leader) return
     this.#pause.end()
     this.#isSuspected = false

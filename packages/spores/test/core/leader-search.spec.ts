@@ -50,6 +50,19 @@ describe('a search for the leader', () => {
     expect(search.next(NODES, again)).toBeUndefined()
   })
 
+  it('keeps its pauses short while a leader that refuses leases serves keys', () => {
+    const search = believing(A)
+    for (let now = 0; now < 60_000;) {
+      search.refused(A, undefined, now)
+      search.served(A)
+      while (search.leader === undefined) {
+        const { node, at } = nextAsked(search, now)
+        expect(at - now).toBeLessThanOrEqual(PAUSE_MS_MIN)
+        search.named(node, A, (now = at))
+      }
+    }
+  })
+
   it('accepts a member that claims to lead, or that is named as leader', () => {
     const first = newSearch()
     first.next(NODES, 0)
