@@ -88,7 +88,7 @@ export class Roster {
 
   /** What `ready` waits for, or would wait for. */
   get obstacle(): string | undefined {
-    const [wanted = { applied: 0, voters: 1 }] = this.#waiting
+    const [wanted = { voters: 1 }] = this.#waiting
     const obstacles = [this.#obstacleOf(wanted), this.#holds.obstacle]
     return obstacles.filter((one) => one !== undefined).join(': ') || undefined
   }
@@ -128,18 +128,24 @@ export class Roster {
     const either = AbortSignal.any([signal, ended.signal])
     // The leader may not accept a member that has left, so that one does not wait for it.
     await Promise.race([available(either), this.#untilLeft(either)]).finally(() => ended.abort())
-    await this.settled(voters, signal)
+    await this.settled({ voters, signal }, async () => {
+      await unlessAborted(this.#holds.check(this.listing().leaving), signal)
+      return this.#holds.obstacle !== undefined
+    })
   }
 
-  /** Like {@link ready}, without the wait for keys and leases. */
-  async settled(voters: number, signal: AbortSignal): Promise<void> {
+  /** Like {@link ready}, without the wait for keys, leases and holds. */
+  async settled(
+    { voters, signal }: { readonly voters: number; readonly signal: AbortSignal },
+    isHeld?: () => Promise<boolean>,
+  ): Promise<void> {
     // An answer that is already on its way may be older than this call.
     await unlessAborted(Promise.all(this.#asking.values()), signal)
     await this.#askAll(signal)
-    const wanted = { voters, applied: groupOf(this.#survey())?.applied ?? 0 }
+    const wanted = { voters, position: groupOf(this.#survey()) }
     this.#waiting.add(wanted)
     try {
-      while (!(await this.#isReady(wanted, signal))) {
+      while (!this.#hasLeft && ((await isHeld?.()) || this.#obstacleOf(wanted) !== undefined)) {
         await pause(BUSY_POLL_MS, signal, this.#deps.clock)
         await this.#askAll(signal)
       }
@@ -158,12 +164,6 @@ export class Roster {
       await pause(BUSY_POLL_MS, signal, this.#deps.clock)
       signal.throwIfAborted()
     }
-  }
-
-  async #isReady(wanted: Wanted, signal: AbortSignal): Promise<boolean> {
-    if (this.#hasLeft) return true
-    await unlessAborted(this.#holds.check(this.listing().leaving), signal)
-    return (this.#holds.obstacle ?? this.#obstacleOf(wanted)) === undefined
   }
 
   #obstacleOf(wanted: Wanted): string | undefined {

@@ -101,6 +101,6 @@ async function restart(
     const generation = newGeneration(createSystemRandom(), clock.unixMs())
     return await restoreGroup({}, { folder, self, state: await stateOf(folder), generation })
   })
-  await roster.settled(1, signal)
+  await roster.settled({ voters: 1, signal })
   return revision
 }

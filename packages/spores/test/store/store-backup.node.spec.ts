@@ -75,6 +75,21 @@ describe('a running store', { timeout: 240_000 }, () => {
     expect(await store.increment('count')).toBe(1)
   })
 
+  it('is restored while a library holds ready() back, which then resolves', async () => {
+    const kit = await createStoreKit(1)
+    const [store] = await openAll(kit)
+    // The log of the restored store is shorter than this one.
+    for (let count = 0; count < 200; count++) await store.put('key', 'value')
+    await store.backup(fileOf(kit))
+    const hold = store.changes.hold(() => 'a volume')
+    const ready = store.ready()
+    await untilStatus(store, 'a volume')
+    await store.restore(fileOf(kit))
+    hold[Symbol.dispose]()
+    await ready
+    expect(await store.get('key')).toBe('value')
+  })
+
   it('recovers from its last replica', async () => {
     const kit = await createStoreKit(3)
     const stores = await openAll(kit)

@@ -22,8 +22,8 @@ import {
 } from './listing.ts'
 
 export interface Wanted {
-  /** The log index that this member must have applied. */
-  readonly applied: number
+  /** The position that this member must have applied, unless a restore replaces that group. */
+  readonly position?: Pick<ReplicaNote, 'applied' | 'group'> | undefined
   /** The fewest voters. A witness counts. */
   readonly voters: number
 }
@@ -92,7 +92,10 @@ function ownObstacle(survey: Survey, { group, listing, wanted }: Parts): string 
   const voters = votersOf(group)
   const { raftId = '', applied = 0 } = own.replica ?? {}
   if (![...voters, ...group.learners].includes(raftId)) return 'this member is not a replica yet'
-  if (applied < wanted.applied) return 'this member is catching up'
+  const { position } = wanted
+  if (position?.group === group.group && applied < position.applied) {
+    return 'this member is catching up'
+  }
   const hasFormerVote = voters.some((id) => nodeOf(id) === self && id !== raftId)
   return hasFormerVote ? 'the vote of its former directory is being replaced' : undefined
 }
