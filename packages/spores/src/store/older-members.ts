@@ -5,8 +5,9 @@ import { MixedVersionsError } from '../errors.ts'
 import { decodeAnswers, encodeRequests } from '../wire.ts'
 
 /**
- * Asks the connected members for their version. An older one serves no client, so clients would
- * fail whenever it leads. Clients came with the extensions, which this does not enable.
+ * Asks the connected members for their version, before a token is made or the store is restored.
+ * An older one serves no client, so clients would fail whenever it leads. Both calls came with the
+ * extensions, which this does not enable.
  *
  * @throws {MixedVersionsError} `ERR_SPORES_MIXED_VERSIONS`
  */

@@ -95,13 +95,13 @@ async function openMember(options: StoreOptions): Promise<Store> {
     AbortSignal.any([failed.signal, closed.signal].concat(given?.signal ?? []))
   const { ready, changes } = readinessOf({ primary, roster, signalOf }, config.votersMax)
   const { state, leases } = primary
+  const refuseOlder = (): Promise<void> => refuseOlderMembers(links.transportOf(PRIMARY_TRANSPORT))
   return {
     ...createStoreCalls({ clock, state, leases, ready: changes.available, close }),
-    ...createBackupCalls({ clock, self, primary, roster, joining, signalOf }),
+    ...createBackupCalls({ clock, self, primary, roster, refuseOlder, joining, signalOf }),
     ...{ self, members, leases, channels, ready, changes },
     peers: () => links.peers(),
     status: () => storeStatusOf(primary.status(), { bootstrap, roster, failed: failed.signal }),
-    createToken: () =>
-      refuseOlderMembers(links.transportOf(PRIMARY_TRANSPORT)).then(keys.createToken),
+    createToken: () => refuseOlder().then(keys.createToken),
   }
 }

@@ -23,6 +23,8 @@ export interface BackupDeps {
   readonly self: NodeId
   readonly primary: Pick<ServingPrimary, 'capture' | 'status' | 'whileClosed'>
   readonly roster: Pick<Roster, 'settled'>
+  /** An older member would not tell when it has followed, and may not understand the state. */
+  readonly refuseOlder: () => Promise<void>
   /** Resolves when this member has a directory for a replica, or has given up. */
   readonly joining: Promise<void>
   /** Adds the end of the store to a caller's signal. */
@@ -90,12 +92,12 @@ async function readBackup(path: string): Promise<Uint8Array> {
 
 /** Starts a new group on this member, and waits until the running members have left the old one. */
 async function restart(
-  { clock, self, primary, roster, joining, signalOf }: BackupDeps,
+  { clock, self, primary, roster, refuseOlder, joining, signalOf }: BackupDeps,
   stateOf: (folder: string) => Uint8Array | Promise<Uint8Array>,
   options: AbortOptions | undefined,
 ): Promise<Revision> {
   const signal = signalOf(options)
-  await unlessAborted(joining, signal)
+  await unlessAborted(joining.then(refuseOlder), signal)
   const { revision } = await primary.whileClosed(async (folder) => {
     signal.throwIfAborted()
     const generation = newGeneration(createSystemRandom(), clock.unixMs())

@@ -72,7 +72,8 @@ export interface BackupCalls {
   /**
    * Replaces the state of the whole store with a backup, even without a majority. Call it on one
    * member. It resolves once all running members have followed, and the others follow when they
-   * start. Then no lock is granted for 60 s. Rejects with `ERR_SPORES_BACKUP_DAMAGED`.
+   * start. Then no lock is granted for 60 s. Rejects with `ERR_SPORES_BACKUP_DAMAGED`, and with
+   * `ERR_SPORES_MIXED_VERSIONS` while a member of an older version is connected.
    */
   restore(path: string, options?: AbortOptions): Promise<Revision>
   /**

@@ -19,6 +19,7 @@ async function expectRefusal(store: Store, older: string | undefined): Promise<v
     store.put('plain', 'new'),
   ])
   await vi.waitFor(() => expect(store.createToken()).rejects.toMatchObject(refusal), PATIENT)
+  await expect(store.recover()).rejects.toMatchObject(refusal)
 }
 
 /** Returns whether a snapshot in a member's directory has the name of a key. */
