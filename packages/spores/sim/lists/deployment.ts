@@ -108,10 +108,12 @@ export class Deployment {
     const { applied, membership } = status
     if (applied <= (this.#group?.applied ?? 0) || membership.votersOutgoing.length > 0) return
     const { voters, replicas } = this
+    const ids = [this.#group?.membership.voters, this.#group?.membership.learners].flat()
     this.#group = status
     for (const node of replicas.filter((one) => !this.replicas.includes(one))) {
       // The entry of an emptied directory may go before that of the new one comes.
-      if (this.members.every(({ life, list }) => !life || list.includes(node))) continue
+      const id = this.members.find((one) => one.node === node)?.life?.replica.raft.id
+      if (id !== undefined && !ids.includes(id)) continue
       const without = this.members.filter(
         (one) => voters.includes(one.node) && !one.list.includes(node),
       )
