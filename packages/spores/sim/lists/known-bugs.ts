@@ -21,7 +21,7 @@ const BUGS: readonly KnownBug[] = [
   },
   {
     name: 'the last list of a failed voter keeps its successor out',
-    seed: 4,
+    seed: 3,
     file: LISTING,
     right: ' && !succeeds(node, voter))',
     wrong: ')',
@@ -35,7 +35,7 @@ const BUGS: readonly KnownBug[] = [
   },
   {
     name: 'ready() does not wait for the vote of an emptied directory',
-    seed: 1,
+    seed: 2,
     file: READINESS,
     right: 'ownObstacle(survey, { group, listing, wanted }) ??',
     wrong: '',
