@@ -78,9 +78,12 @@ export async function checkMisuse(fixture: Fixture): Promise<void> {
 export async function filesIn(directory: string, pattern = /./): Promise<Record<string, string>> {
   const hashes: Record<string, string> = {}
   // This runs after every call, and synchronous reads take a fraction of the time.
-  for (const entry of readdirSync(directory, { recursive: true, withFileTypes: true })) {
-    const path = join(entry.parentPath, entry.name)
+  for (const entry of readdirSync(directory, { withFileTypes: true })) {
+    const path = join(directory, entry.name)
     if (entry.isFile() && pattern.test(path)) hashes[path] = hash('sha256', readFileSync(path))
+    // The directory of a lock has no files, and vanishes when its holder closes.
+    if (!entry.isDirectory() || entry.name.startsWith('lock.')) continue
+    Object.assign(hashes, await filesIn(path, pattern))
   }
   return hashes
 }

@@ -5,7 +5,7 @@ import type { BlockVolume } from '@mycelium/interface'
 import { createUptimeClock } from '@mycelium/interface/system'
 import { createMemoryDisk } from '@mycelium/interface/testing'
 import { ABORTABLE, type Calls, checkMisuse, filesIn } from '@mycelium/test-support/misuse'
-import { afterEach, beforeEach, test, vi } from 'vitest'
+import { afterEach, beforeEach, test } from 'vitest'
 import { REGION_BYTES } from '../src/core/disk-history.ts'
 import { DiskMap } from '../src/core/disk-map.ts'
 import * as library from '../src/index.ts'
@@ -39,12 +39,8 @@ async function freeCluster(): Promise<library.StorageCluster> {
   return { self: A, members: [A, B], channels, leases, clock, state, ready: () => leases.ready() }
 }
 
-/**
- * Returns the blocks of A's replicas. Their other files also change when nothing is written. A scan
- * is repeated if a replica that closes removes the directory of its lock meanwhile.
- */
-const images = (): Promise<unknown> =>
-  vi.waitFor(() => filesIn(network.root, /[/](?:disk|web)[.]\w+[/]image$/), 30_000)
+/** Returns the blocks of A's replicas. Their other files also change when nothing is written. */
+const images = (): Promise<unknown> => filesIn(network.root, /[/](?:disk|web)[.]\w+[/]image$/)
 
 /** Returns a function that reads the volume while it is open, and its files afterwards. */
 const contentOf = (volume: BlockVolume) => async (isClosed: boolean) => {
