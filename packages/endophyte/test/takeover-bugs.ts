@@ -106,7 +106,7 @@ export const BUGS_OF_THE_MODEL: readonly KnownBug[] = [
     'a released active host is seized',
     { breaks: DIVERGES, seed: 398 },
     // Both the grantor and the standby prevent this.
-    leaseTable(` && termsOf(token).lasts`, ``),
+    { file: 'lease/src/core/table-lease.ts', right: ` && termsOf(token).lasts`, wrong: `` },
     core('standby', ` && !this.#isLeaseRequired`, ``),
   ),
   inSource(

@@ -9,7 +9,7 @@ const cwd = join(import.meta.dirname, '../..')
 /** These implement transports, channels and the declarations, or use the protocols of libp2p. */
 const MACHINERY = /^(component|fabric|identity|interface|simulator)\/|^rhizomorph\/src\/[^/]+$/
 /** These serve the members of a program's own store, and run in no node. */
-const OUTSIDE_NODES = /^(spores\/src\/store|ram\/src\/replicated)\//
+const OUTSIDE_NODES = /^(spores\/src\/store\/|ram\/src\/replicated\/|storage\/src\/volume-repairs)/
 const SOURCES = globSync('*/src/**/*.ts', { cwd })
   .filter((file) => !MACHINERY.test(file) && !OUTSIDE_NODES.test(file))
   .map((file) => ({ file, code: withoutComments(readFileSync(join(cwd, file), 'utf8')) }))
@@ -58,7 +58,9 @@ it('lists every request, message and channel in the loadPeers of a component', (
 })
 
 it('opens a transport by hand only for the declared protocol of a library', () => {
-  const opened = matchesOf(/\btransport\((?!\s*name\b)\s*([^,)]*)/g).map(({ text }) => text)
+  const opened = matchesOf(/\btransport\((?!\s*name\b)\s*([^,)]*)/g).map(({ text }) =>
+    /^[A-Z_]+$/.test(text) ? matchesOf(new RegExp(`const ${text} = (.+)`, 'g'))[0]?.text : text,
+  )
   const declared = ofLibraries.filter(({ carrier }) => carrier === 'transport')
   expect(new Set(opened)).toEqual(new Set(declared.map(({ spec }) => `'${spec.name}'`)))
 })

@@ -202,8 +202,8 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'a captured state is looked at later',
     seed: 6,
     file: 'core/driver.ts',
-    right: 'this.#policy.measured(startEagerly(this.#machine.capture()))',
-    wrong: 'this.#policy.measured(this.#machine.capture())',
+    right: 'this.snapshots.measured(startEagerly(this.#machine.capture()))',
+    wrong: 'this.snapshots.measured(this.#machine.capture())',
   },
   {
     name: 'a snapshot is sent under the name of an older one',

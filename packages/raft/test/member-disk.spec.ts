@@ -159,7 +159,7 @@ describe('a disk', () => {
     await group.clock.advance(1)
     await member.stop()
     await starting
-    await expect(member.start()).rejects.toThrow('stopped')
+    await expect(member.start()).rejects.toThrow('after stop')
   })
 })
 

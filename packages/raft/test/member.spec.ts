@@ -181,7 +181,7 @@ describe('a member', () => {
       reason: 'not-running',
     })
     await expect(leader.member.readIndex()).rejects.toMatchObject({ code: 'ERR_RAFT_READ_DROPPED' })
-    await expect(leader.member.start()).resolves.toBeUndefined() // It was already started.
+    await expect(leader.member.start()).rejects.toThrow('after stop')
     expect(() => leader.member.status()).toThrow(TypeError)
   })
 
