@@ -70,6 +70,17 @@ it('loses a lock when the time jumps, as in a paused process', async () => {
   expect(await store.lock('job', ({ epoch }) => epoch)).toBe(2n)
 })
 
+it('aborts the signal of a lock at the first timer after a jump', async () => {
+  let isAborted = false
+  const paused = store.lock('job', async ({ signal }) => {
+    vi.setSystemTime(Date.now() + 10_000)
+    await vi.runOnlyPendingTimersAsync()
+    isAborted = signal.aborted
+  })
+  await expect(paused).rejects.toMatchObject({ code: 'ERR_LEASE_LOST' })
+  expect(isAborted).toBe(true)
+})
+
 it('gives a lost lock to the next caller, although its work goes on', async () => {
   const [holds, done] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   const paused = store.lock('job', () => (holds.resolve(), done.promise))
