@@ -4,8 +4,8 @@
  * @packageDocumentation
  */
 import { randomBytes, randomInt } from 'node:crypto'
-import { uptime } from 'node:os'
 import type { Clock, MonotonicMs, Random } from './base.ts'
+import { createUptimeReader } from './uptime.ts'
 
 export { moveToBackground } from './background-process.ts'
 export { guestNice } from './guest-nice.ts'
@@ -28,11 +28,11 @@ export function createSystemClock(): Clock {
 
 /**
  * Creates a clock of the time since boot, including suspend, during which leases must expire. On
- * Linux it is at most 20 ms behind CLOCK_BOOTTIME, without native code.
+ * Linux it is at most 25 ms behind CLOCK_BOOTTIME, without native code.
  *
- * @param uptimeSeconds - called at most once per millisecond, because it reads a file
+ * @param uptimeSeconds - called at most once per millisecond
  */
-export function createUptimeClock(uptimeSeconds: () => number = readUptime): Clock {
+export function createUptimeClock(uptimeSeconds: () => number = createUptimeReader()): Clock {
   let offsetMs = -Infinity
   let askedAt: number | undefined
   return createClockOver(() => {
@@ -45,15 +45,6 @@ export function createUptimeClock(uptimeSeconds: () => number = readUptime): Clo
     }
     return performance.now() + offsetMs
   })
-}
-
-/**
- * Returns the seconds since boot. The monotonic clocks of macOS and Windows count a suspend by
- * themselves, whereas their uptime has steps of up to a second, by which a lease could end early.
- */
-function readUptime(): number {
-  const isMonotonic = process.platform === 'darwin' || process.platform === 'win32'
-  return isMonotonic ? Number(process.hrtime.bigint()) / 1e9 : uptime()
 }
 
 /** Creates a clock that reads the time from `now` and uses Node's timers. */
