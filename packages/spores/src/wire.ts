@@ -120,18 +120,22 @@ export function encodeCommand(command: Command): Uint8Array {
   return writer.result
 }
 
+/** The leader writes a head for each request, and a new buffer would cost more than that. */
+const commandHead = new ByteWriter()
+
 /**
  * Turns an encoded request into the bytes that {@link encodeCommand} gives for its command.
  *
  * @param request - the received bytes of an `open-session` or `execute` request
  */
 export function commandBytesOf(request: Uint8Array, node: NodeId): Uint8Array {
-  const head = new ByteWriter()
-  head.number(request[0] as number)
-  head.text(node, NAME_BOUNDS)
-  const bytes = new Uint8Array(head.length + request.length - 1)
-  bytes.set(head.result)
-  bytes.set(request.subarray(1), head.length)
+  commandHead.clear()
+  commandHead.number(request[0] as number)
+  commandHead.text(node, NAME_BOUNDS)
+  const bytes = new Uint8Array(commandHead.length + request.length - 1)
+  // The head replaces the first byte of the request.
+  bytes.set(request, commandHead.length - 1)
+  bytes.set(commandHead.view)
   return bytes
 }
 
