@@ -1,4 +1,5 @@
 import { KnownError } from '@mycelium/interface/errors'
+import { quoted } from './quoted.ts'
 
 /** The bytes are not a valid encoding: too long, truncated, not canonical or out of range. */
 export class SporesWireError extends KnownError<typeof SporesWireError> {
@@ -73,10 +74,12 @@ export class MixedVersionsError extends KnownError<typeof MixedVersionsError> {
 /** A key cannot be incremented. Nothing was changed. */
 export class CounterError extends KnownError<typeof CounterError> {
   static readonly kind = { name: 'CounterError', code: 'ERR_SPORES_COUNTER' } as const
+  readonly key: string
 
-  constructor(why: 'not-integer' | 'overflow') {
+  constructor(key: string, why: 'not-integer' | 'overflow') {
     const what = why === 'overflow' ? 'the sum would be' : 'its value is'
-    super(`cannot increment the key, because ${what} no safe integer: put or delete it`)
+    super(`cannot increment ${quoted(key)}, because ${what} no safe integer: put or delete it`)
+    this.key = key
   }
 }
 

@@ -107,6 +107,8 @@ class NodePrimary implements ServingPrimary {
         local: { ask: (requests, { signal }) => this.#local.ask(requests, signal) },
         usesLocal: () =>
           this.#local.folder !== undefined && !this.#local.replica?.isBehind && !deps.isRemoved?.(),
+        obstacle: () => this.status().error?.message,
+        isStore: init.extensions !== undefined,
       },
       init.pollsMax === undefined ? {} : { pollsMax: init.pollsMax },
     )

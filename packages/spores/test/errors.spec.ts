@@ -11,7 +11,7 @@ const samples: readonly CodedError[] = [
   new api.PrimaryRefusedError('x'),
   new api.NotKeeperError(),
   new api.MixedVersionsError('x'),
-  new api.CounterError('overflow'),
+  new api.CounterError('n', 'overflow'),
   new api.StoreInUseError('/folder'),
   new api.ForeignDirectoryError('/folder', { owner: 'a', self: 'b' }),
   new api.TokenRefusedError(['a:1']),

@@ -11,7 +11,7 @@ import {
   type Revision,
 } from '@mycelium/interface'
 import { REVISION_BYTES_MAX } from '../constants.ts'
-import type { OperationRefusal, PrimaryAnswer, PrimaryFailure } from '../core/model.ts'
+import type { Operation, OperationRefusal, PrimaryAnswer, PrimaryFailure } from '../core/model.ts'
 import { CounterError } from '../errors.ts'
 
 /** @param revision - the revision that the request named, or 0n for none */
@@ -35,7 +35,7 @@ export function failureError(why: PrimaryFailure, revision: Revision): Error {
 }
 
 /** Converts a refusal by the state machine into an error. */
-export function refusalError(why: OperationRefusal): Error {
+export function refusalError(why: OperationRefusal, operation: Operation): Error {
   switch (why.code) {
     case 'lease-not-found':
       return new KeyValueLeaseNotFoundError(why.leaseId)
@@ -47,12 +47,18 @@ export function refusalError(why: OperationRefusal): Error {
       return tooManyChanges()
     case 'not-integer':
     case 'overflow':
-      return new CounterError(why.code)
+      return new CounterError(operation.type === 'increment' ? operation.key : '', why.code)
     case 'leases-full':
       return new KeyValueFullError('the limit of leases is reached')
     case 'session-lost':
       return new KeyValueOutcomeUnknownError('the client session was evicted')
   }
+}
+
+/** @param members - the leader's answer to a request for the members, which has the quota */
+export function storeFullError(members: PrimaryAnswer | undefined): Error {
+  const size = members?.type === 'members' ? ` of ${members.view.quotaBytes} bytes` : ''
+  return new KeyValueFullError(`its quota${size} is reached: delete keys, or raise quotaBytes`)
 }
 
 function tooManyChanges(): Error {

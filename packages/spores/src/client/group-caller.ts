@@ -20,7 +20,7 @@ import { decodeAnswers, encodeRequests } from '../wire.ts'
 import { BatchLane, type LanePorts } from './batch-lane.ts'
 import { type Call, Execution, IdempotentCall, type IdempotentCallInit } from './call.ts'
 import { type GroupNews, LeaderFinder } from './leader-finder.ts'
-import type { LeaderSource, PrimaryClientDeps, PrimaryClientInit } from './ports.ts'
+import type { GroupClientDeps, LeaderSource, PrimaryClientInit } from './ports.ts'
 import { WakeTimer } from './wake-timer.ts'
 
 /** The bytes reserved for an operation's session id, two sequence numbers, kind and counts. */
@@ -37,7 +37,7 @@ export interface RequestOptions extends Pick<
  * Sends calls to the Raft group, to its leader or to any replica, and retries until they complete.
  */
 export class GroupCaller implements LeaderSource {
-  readonly #deps: PrimaryClientDeps
+  readonly #deps: GroupClientDeps
   readonly #timeoutMs: number
   readonly #timer: WakeTimer
   readonly #finder: LeaderFinder
@@ -58,7 +58,7 @@ export class GroupCaller implements LeaderSource {
   #isClosed = false
 
   /** @throws {RangeError} if an option is out of range */
-  constructor(deps: PrimaryClientDeps, init: PrimaryClientInit) {
+  constructor(deps: GroupClientDeps, init: PrimaryClientInit) {
     const { clock, random, transport } = deps
     this.#deps = deps
     this.#timeoutMs = init.timeoutMs ?? CALL_TIMEOUT_MS
@@ -290,12 +290,16 @@ export class GroupCaller implements LeaderSource {
 
   #tick(): void {
     const now = this.clock.now()
+    let why: string | undefined
     for (const call of this.#open) {
       if (now < call.deadline) {
         this.#timer.arm(call.deadline)
         break
       }
-      call.giveUp(new KeyValueUnavailableError(`no answer in ${this.#timeoutMs} ms`))
+      why ??= [`no answer in ${this.#timeoutMs} ms`, this.#deps.obstacle?.()]
+        .filter(Boolean)
+        .join(': ')
+      call.giveUp(new KeyValueUnavailableError(why))
     }
     if (this.#isSearchWanted()) this.#finder.tick()
     for (const lane of [this.#writes, this.#reads, this.#staleReads]) lane.tick(now)

@@ -59,6 +59,14 @@ export interface PrimaryClientDeps {
   readonly usesLocal?: () => boolean
 }
 
+/** What the wiring inside this package adds, so that errors name their causes. */
+export interface GroupClientDeps extends PrimaryClientDeps {
+  /** Returns what is known to keep calls from being answered, as a clause for people. */
+  readonly obstacle?: () => string | undefined
+  /** True if the state is that of a store, whose quota is an option. */
+  readonly isStore?: boolean
+}
+
 export interface PrimaryClientInit {
   /**
    * The timeout of a call, in ms. A longer one rides out longer network failures; a shorter one

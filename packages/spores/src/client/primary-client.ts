@@ -30,10 +30,11 @@ import {
   isLeaseId,
 } from './check-arguments.ts'
 import { ExtensionsOpener } from './extensions-opener.ts'
-import { refusalError } from './failures.ts'
+import { refusalError, storeFullError } from './failures.ts'
 import { GroupCaller } from './group-caller.ts'
 import { PollSlots } from './poll-slots.ts'
 import type {
+  GroupClientDeps,
   LeaderRequest,
   LeaderSource,
   PrimaryClient,
@@ -69,7 +70,7 @@ type LeaseRequest = Extract<PrimaryRequest, { readonly type: 'space-lease' }>
 type RangeRequest = Extract<PrimaryRequest, { readonly type: 'range' }>
 
 export class GroupClient implements PrimaryClient {
-  readonly #deps: PrimaryClientDeps
+  readonly #deps: GroupClientDeps
   readonly #caller: GroupCaller
   readonly #extensions: ExtensionsOpener
   readonly #slots: PollSlots
@@ -77,7 +78,7 @@ export class GroupClient implements PrimaryClient {
   /** The highest revision returned so far. Stale reads never go back before it. */
   #seen: Revision = 0n
 
-  constructor(deps: PrimaryClientDeps, init: PrimaryClientInit) {
+  constructor(deps: GroupClientDeps, init: PrimaryClientInit) {
     this.#deps = deps
     this.#caller = new GroupCaller(deps, init)
     this.#extensions = new ExtensionsOpener(this.#caller)
@@ -223,7 +224,13 @@ export class GroupClient implements PrimaryClient {
   ): Promise<OperationResult> {
     if (isStoreOperation(operation) && !this.#extensions.isOpen) await this.#extensions.open(signal)
     const result = await this.#caller.execute(operation, bytes, signal)
-    if (result.type === 'refused') throw refusalError(result.why)
+    if (result.type === 'refused') {
+      if (result.why.code !== 'full' || !this.#deps.isStore)
+        throw refusalError(result.why, operation)
+      // The refusal does not say what the quota is. It stands even if this request fails.
+      const asked = this.ask({ type: 'members' }, signal && { signal })
+      throw storeFullError(await asked.catch(() => undefined))
+    }
     if ('revision' in result) this.#saw(result.revision)
     return result
   }

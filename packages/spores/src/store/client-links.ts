@@ -70,6 +70,12 @@ export class ClientLinks implements AsyncDisposable {
     return this.#closed.signal
   }
 
+  /** Returns why the given members cannot be dialled, or `undefined` if none has failed. */
+  obstacle(): string | undefined {
+    const failures = this.#init.members.flatMap((member) => this.links.failureOf(member) ?? [])
+    return failures.join('; ') || undefined
+  }
+
   /** Starts to dial, and waits until one member accepts. See `connectStore` for its errors. */
   async connect(signal: AbortSignal | undefined): Promise<void> {
     await this.#channels.start()

@@ -41,7 +41,10 @@ export async function connectStore(options: ConnectOptions): Promise<StoreClient
   const members = opening.use(new ClientLinks(deps, init))
   const transports = createPrimaryTransports(members.links)
   const nodes = (): readonly NodeId[] => members.links.peers()
-  const state = opening.use(new GroupClient({ ...deps, transport: transports.primary, nodes }, {}))
+  const causes = { obstacle: () => members.obstacle(), isStore: true }
+  const state = opening.use(
+    new GroupClient({ ...deps, ...causes, transport: transports.primary, nodes }, {}),
+  )
   const leases = opening.use(
     createPrimaryLeases(
       { ...deps, transport: transports.leases, leaders: state.leaders },

@@ -64,6 +64,8 @@ async function writeBackup(
   signal: AbortSignal,
 ): Promise<Revision> {
   signal.throwIfAborted()
+  const { error } = primary.status()
+  if (error !== undefined) throw error
   const state = await primary.capture()
   const { view } = primary.status()
   if (view === undefined) throw new NotKeeperError()

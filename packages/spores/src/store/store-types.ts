@@ -66,7 +66,8 @@ export interface StoreWitness extends Place {
 export interface BackupCalls {
   /**
    * Writes all that was acknowledged before the call to a file, atomically and with mode 0600.
-   * Writes continue meanwhile. Rejects with `ERR_KV_UNAVAILABLE` without a majority.
+   * Writes continue meanwhile. Rejects with `ERR_KV_UNAVAILABLE` without a majority, and with
+   * `status().error` on a member that has failed.
    */
   backup(path: string, options?: AbortOptions): Promise<Revision>
   /**

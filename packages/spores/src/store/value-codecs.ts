@@ -1,5 +1,6 @@
 /** Converts the values of a store's calls to and from bytes. */
 import { isUtf8 } from 'node:buffer'
+import { quoted } from '../quoted.ts'
 import { bytesOf, textOf } from '../simple-calls.ts'
 import type { JsonChange, JsonItem, StoreChange, StoreItem } from './key-types.ts'
 
@@ -32,7 +33,7 @@ export function createJsonCodec<T>(
     try {
       return parse(JSON.parse(textOf(key, bytes)))
     } catch (cause) {
-      throw new TypeError(`key must hold JSON of this type, got ${key}: ${String(cause)}`, {
+      throw new TypeError(`key ${quoted(key)} must hold JSON of this type: ${String(cause)}`, {
         cause,
       })
     }

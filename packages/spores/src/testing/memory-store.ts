@@ -45,7 +45,14 @@ export function createMemoryStore(options: MemoryStoreOptions = {}): StoreClient
   // No request is ever lost, so the client's timeouts could only end calls that a test has skipped.
   const clock: Clock = { ...time, schedule: () => () => {} }
   const state = new GroupClient(
-    { ...deps, clock, transport: NO_PEERS, nodes: () => [MEMORY_NODE], local: replica },
+    {
+      ...deps,
+      clock,
+      transport: NO_PEERS,
+      nodes: () => [MEMORY_NODE],
+      local: replica,
+      isStore: true,
+    },
     {},
   )
   const leases = createLeaseClientOver(

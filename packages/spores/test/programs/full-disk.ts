@@ -56,5 +56,7 @@ await stores[1]?.close()
 await first.ready()
 const isKept = Number(await first.get('key')) >= acknowledged && acknowledged >= 0
 await first.put('key', 'again')
-process.stdout.write(JSON.stringify({ refused, failure, isKept, last: await first.get('key') }))
+process.stdout.write(
+  JSON.stringify({ refused, failure, backup, read, isKept, last: await first.get('key') }),
+)
 await Promise.all(stores.map((store) => store.close()))

@@ -41,6 +41,18 @@ it('a client outlasts a restart of all members, and loses its lock by the TTL', 
   expect(await second.lock('job', ({ epoch }) => epoch)).toBe(2n)
 })
 
+it('a call of a connected client says that its token no longer fits', async () => {
+  const kit = await createStoreKit(1)
+  const first = await kit.open(0)
+  const client = await kit.connect(first)
+  await first.close()
+  await kit.open(0, { secret: crypto.randomUUID() })
+  await expect(client.get('k')).rejects.toMatchObject({
+    code: 'ERR_KV_UNAVAILABLE',
+    message: expect.stringContaining(`the token does not fit ${first.self}`),
+  })
+})
+
 it('a client with a signal waits for a member that starts later', async () => {
   const kit = await createStoreKit(1)
   const first = await kit.open(0)

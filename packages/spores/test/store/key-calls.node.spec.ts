@@ -64,7 +64,11 @@ it('refuses to increment other values, and the keys of the store', async () => {
   await store.put('text', '1.5')
   await store.increment('high', { by: Number.MAX_SAFE_INTEGER })
   for (const key of ['text', 'high']) {
-    await expect(store.increment(key)).rejects.toMatchObject({ code: 'ERR_SPORES_COUNTER' })
+    await expect(store.increment(key)).rejects.toMatchObject({
+      code: 'ERR_SPORES_COUNTER',
+      key,
+      message: expect.stringContaining(`"${key}"`),
+    })
   }
   const denied = { code: 'ERR_KV_DENIED' }
   await expect(store.increment('leases/a')).rejects.toMatchObject(denied)
@@ -112,7 +116,9 @@ it('reads and writes JSON, and reports a value of another type', async () => {
   expect(await lists.compareAndSwap('j/1', await lists.get('j/1'), [1, 2])).toBe(true)
   expect((await lists.list('j/')).items).toEqual([{ key: 'j/1', value: [1, 2] }])
   await store.json().put('j/0', null)
-  await expect(lists.get('j/0')).rejects.toThrow(/j\/0: Error: no array/)
+  await expect(lists.get('j/0')).rejects.toThrow(
+    'key "j/0" must hold JSON of this type: Error: no array',
+  )
   await expect(store.json().put('j/2', undefined)).rejects.toThrow(/^value must be JSON/)
   const changes = []
   for await (const change of lists.watch('j/')) if (changes.push(change) === 2) break

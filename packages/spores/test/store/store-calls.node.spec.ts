@@ -90,7 +90,10 @@ function keyCases(open: Open): void {
     expect(await codeOf(store.put('leases/a', 'x'))).toBe('ERR_KV_DENIED')
     expect(await codeOf(store.increment('members/a'))).toBe('ERR_KV_DENIED')
     expect(await codeOf(store.put('primary/a', 'x', { ttlMs: 1 }))).toBe('ERR_KV_DENIED')
-    expect(await codeOf(store.put('large', new Uint8Array(2 ** 20)))).toBe('ERR_KV_FULL')
+    await expect(store.put('large', new Uint8Array(2 ** 20))).rejects.toMatchObject({
+      code: 'ERR_KV_FULL',
+      message: expect.stringMatching(/quota of 1048576 bytes .* quotaBytes/),
+    })
     await expect(store.put('a', 'x', { ttl: 1 } as never)).rejects.toThrow(/^ttl is not an option/)
     await expect(store.lock('ram/a', () => {})).rejects.toThrow(/^name must not begin with ram/)
     await store.close()

@@ -39,6 +39,8 @@ test.skipIf(!mayMount).for([1, 3])(
     expect(JSON.parse(stdout)).toEqual({
       refused: code,
       failure: code,
+      backup: code,
+      read: count === 1 ? expect.stringMatching(/no answer in \d+ ms: no room for/) : 'answered',
       isKept: true,
       last: 'again',
     })
