@@ -1,5 +1,5 @@
 /** Wires the parts that find the other members of a store, and decide which of them to link to. */
-import type { NodeId } from '@mycelium/interface'
+import type { Logger, NodeId } from '@mycelium/interface'
 import type { TlsChannels, TlsPeer } from '@mycelium/rhizomorph'
 import type { ServingPrimary } from '../primary.ts'
 import { Bootstrap, type BootstrapInit } from './bootstrap.ts'
@@ -11,13 +11,14 @@ import { witnessIdOf } from './store-witness.ts'
 
 export interface MembershipDeps extends Pick<RosterDeps, 'clock'> {
   readonly primary: () => Pick<ServingPrimary, 'ownGroup' | 'status'>
+  readonly logger: Logger
   readonly keys: MemberKeys
   readonly channels: Pick<TlsChannels, 'setPeers'>
   readonly links: MemberLinks
 }
 
 export function createMembership(
-  { clock, keys, channels, links, primary }: MembershipDeps,
+  { clock, logger, keys, channels, links, primary }: MembershipDeps,
   init: BootstrapInit & Pick<StoreConfig, 'witness'>,
 ): { readonly bootstrap: Bootstrap; readonly roster: Roster } {
   // No key is unpinned, so that a removed member can still learn of its removal. That admits nobody
@@ -41,6 +42,7 @@ export function createMembership(
   const roster = new Roster(
     {
       clock,
+      logger,
       transport,
       link,
       ownGroup: () => primary().ownGroup(),

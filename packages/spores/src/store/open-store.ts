@@ -56,7 +56,7 @@ async function openMember(options: StoreOptions): Promise<Store> {
   )
   const links = new MemberLinks({ clock, logger, channels }, self)
   const { bootstrap, roster } = createMembership(
-    { clock, keys, channels, links, primary: () => primary },
+    { clock, logger, keys, channels, links, primary: () => primary },
     { folder, members, witness },
   )
   const votersMin = Math.min(VOTERS_SAFE, config.votersMax)

@@ -2,7 +2,7 @@
  * One member's knowledge of the others. It asks each connected member for its note, and derives
  * from the notes who stays and leaves, whom to dial, and whether this member is ready.
  */
-import type { Clock, MemberCheck, MessageTransport, NodeId } from '@mycelium/interface'
+import type { Clock, Logger, MemberCheck, MessageTransport, NodeId } from '@mycelium/interface'
 import { pause, unlessAborted, withTimeout } from '@mycelium/interface/system'
 import {
   groupOf,
@@ -16,6 +16,7 @@ import {
 } from '../core/lists/listing.ts'
 import { obstacleOf, pairObstacle, type Wanted } from '../core/lists/readiness.ts'
 import type { Listing } from '../core/plan-removals.ts'
+import { SporesWireError } from '../errors.ts'
 import type { PrimaryStatus } from '../primary-status.ts'
 import type { OwnGroup } from '../rival-groups.ts'
 import { MemberHolds } from './member-holds.ts'
@@ -34,6 +35,7 @@ const NOTE_REQUEST: Uint8Array = Uint8Array.of(1)
 
 export interface RosterDeps {
   readonly clock: Clock
+  readonly logger?: Logger
   /** The other members answer {@link NOTE_REQUEST} on it. */
   readonly transport: MessageTransport
   /** Returns `undefined` while this member has no replica. */
@@ -50,6 +52,8 @@ export class Roster {
   readonly #holds = new MemberHolds()
   readonly #notes = new Map<NodeId, MemberNote>()
   readonly #answering = new Set<NodeId>()
+  /** The members whose last note was malformed, which is logged once. */
+  readonly #malformed = new Set<NodeId>()
   readonly #asking = new Map<NodeId, Promise<void>>()
   /** What each waiting call of `ready` wants. */
   readonly #waiting = new Set<Wanted>()
@@ -215,7 +219,7 @@ export class Roster {
   }
 
   async #request(peer: NodeId): Promise<void> {
-    const { clock, transport } = this.#deps
+    const { clock, logger, transport } = this.#deps
     try {
       const answer = await withTimeout({ clock, ms: ANSWER_MS_MAX }, (signal) =>
         transport.request(peer, NOTE_REQUEST, { signal }),
@@ -223,10 +227,15 @@ export class Roster {
       const note = decodeMemberNote(answer)
       if (note === undefined) this.#notes.delete(peer)
       else this.#notes.set(peer, note)
+      this.#malformed.delete(peer)
       this.#answering.add(peer)
       this.#update()
-    } catch {
-      this.#lose(peer) // the links report why
+    } catch (error) {
+      this.#lose(peer)
+      // The links report why a request has failed.
+      if (!(error instanceof SporesWireError) || this.#malformed.has(peer)) return
+      this.#malformed.add(peer)
+      logger?.log('warn', `${peer} counts as unreachable: ${error.message}`, { peer })
     } finally {
       this.#asking.delete(peer)
     }
