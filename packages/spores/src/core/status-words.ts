@@ -4,6 +4,9 @@ import { checkFields, checkType } from '@mycelium/interface/arguments'
 import type { MembersView } from './model.ts'
 import type { PairStanding } from './pair-standing.ts'
 
+/** Explains why two replicas have one voter. */
+export const ONE_OF_TWO = ': without a witness, only one of two nodes votes'
+
 /**
  * Describes a replica's quorum and fault tolerance for people.
  *
@@ -21,7 +24,7 @@ export function describeQuorum(
   const needed = Math.floor(voters / 2) + 1
   if (leader === undefined) return `no leader: ${needed} of ${voters} needed`
   if (voters === 1 && members.length === 2) {
-    return '1 voter, tolerates 0 failures: without a witness, only one of two nodes votes'
+    return `1 voter, tolerates 0 failures${ONE_OF_TWO}`
   }
   const silent = all.filter(({ isActive }) => isActive === false).length
   const faulty = all.filter(({ node, isActive }) => isActive !== false && isFaulty(node)).length

@@ -101,7 +101,8 @@ async function openMember(options: StoreOptions): Promise<Store> {
     ...createBackupCalls({ clock, self, primary, roster, refuseOlder, joining, signalOf }),
     ...{ self, members, leases, channels, ready, changes },
     peers: () => links.peers(),
-    status: () => storeStatusOf(primary.status(), { bootstrap, roster, failed: failed.signal }),
+    status: () =>
+      storeStatusOf(primary.status(), { bootstrap, roster, failed: failed.signal, votersMin }),
     createToken: () => refuseOlder().then(keys.createToken),
   }
 }

@@ -90,6 +90,19 @@ describe('a running store', { timeout: 240_000 }, () => {
     expect(await store.get('key')).toBe('value')
   })
 
+  it('names the member for which its writes wait after a restore', async () => {
+    const kit = await createStoreKit(3)
+    const [a, b, c] = await openAll(kit)
+    await a.backup(fileOf(kit))
+    await c.close()
+    await a.restore(fileOf(kit))
+    const lack = `writes fail until the store has 3 voters, and it waits for ${c.self};`
+    for (const store of [a, b]) await untilStatus(store, `1 voter, tolerates 0 failures; ${lack}`)
+    await kit.open(2)
+    await a.put('key', 'value')
+    await vi.waitFor(() => expect(a.status().message).not.toContain('writes fail'), PATIENT)
+  })
+
   it('recovers from its last replica', async () => {
     const kit = await createStoreKit(3)
     const stores = await openAll(kit)
