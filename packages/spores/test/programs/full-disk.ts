@@ -47,6 +47,8 @@ while (first.status().phase !== 'failed') await setTimeout(20)
 failed.abort()
 await writing
 const failure = codeOf(first.status().error)
+const backup = await first.backup(join(root, 'backup')).catch(codeOf)
+const read = await first.get('key').then(() => 'answered', String)
 
 rmSync(filler)
 while (first.status().phase !== 'member') await setTimeout(20)
