@@ -41,7 +41,7 @@ import {
 import type { KeySpaces } from './key-spaces.ts'
 import { LeaderProbe } from './leader-probe.ts'
 import type { LeaseLoop } from './lease-loop.ts'
-import type { PrimaryDeps, PrimaryInit } from './primary-init.ts'
+import type { ListDeps, PrimaryDeps, PrimaryInit } from './primary-init.ts'
 import { type PrimaryStatus, statusOf } from './primary-status.ts'
 import type { Replica, ReplicaDeps } from './replica.ts'
 import { judgeMeeting, RivalGroups } from './rival-groups.ts'
@@ -60,7 +60,7 @@ export interface NodeParts {
 }
 
 export class LocalReplica {
-  readonly #deps: PrimaryDeps
+  readonly #deps: PrimaryDeps & ListDeps
   readonly #parts: NodeParts
   readonly #init: PrimaryInit
   readonly #rivals: RivalGroups
@@ -85,7 +85,7 @@ export class LocalReplica {
   #cancelTimer = (): void => {}
   #unhandle = (): void => {}
 
-  constructor(deps: PrimaryDeps, parts: NodeParts, init: PrimaryInit) {
+  constructor(deps: PrimaryDeps & ListDeps, parts: NodeParts, init: PrimaryInit) {
     this.#deps = deps
     this.#parts = parts
     this.#init = init
@@ -440,7 +440,7 @@ export class LocalReplica {
     return {
       ...statusOf(replica, {
         rivals: this.#rivals.list(),
-        peers: this.#deps.transports.raft.peers(),
+        peers: this.#deps.transports.raft.peers().filter((peer) => !this.#deps.hasFailed?.(peer)),
         warning: this.#leaderProbe.warningOf(replica.leader),
       }),
       ...(this.#isLogMissing && { logFault: 'missing' }),

@@ -66,6 +66,8 @@ export interface ListDeps {
   readonly listing?: () => Listing
   /** Returns whether the lists have removed this node, whose replica is then out of date. */
   readonly isRemoved?: () => boolean
+  /** Returns whether a connected member has said that it has no replica for lack of a disk. */
+  readonly hasFailed?: (node: NodeId) => boolean
 }
 
 export interface PrimaryInit {

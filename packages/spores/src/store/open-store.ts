@@ -65,7 +65,11 @@ async function openMember(options: StoreOptions): Promise<Store> {
     { clock, logger, policy: STORE_POLICY, transports: createPrimaryTransports(links), ...third },
     { votersMin, resumesWithRoom: true, sharesWakeUps: true, ...(!isEmpty && { folder }) },
     { quotaBytes: config.quotaBytes },
-    { listing: () => roster.listing(), isRemoved: () => roster.isRemoved },
+    {
+      listing: () => roster.listing(),
+      isRemoved: () => roster.isRemoved,
+      hasFailed: (node) => roster.hasFailed(node),
+    },
   )
   const clients: ClientServer = new ClientServer(
     { clock, logger, links, primary },

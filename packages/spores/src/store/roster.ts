@@ -75,6 +75,10 @@ export class Roster {
     return [...new Set([...voters, ...this.#list])].slice(0, MEMBERS_MAX)
   }
 
+  hasFailed(node: NodeId): boolean {
+    return this.#notes.get(node)?.hasFailed === true
+  }
+
   hold(check: MemberCheck): Disposable {
     return this.#holds.add(check)
   }

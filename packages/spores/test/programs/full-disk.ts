@@ -47,6 +47,9 @@ while (first.status().phase !== 'failed') await setTimeout(20)
 failed.abort()
 await writing
 const failure = codeOf(first.status().error)
+for (const other of stores.slice(1)) {
+  while (!other.status().message.includes('tolerates 0 more')) await setTimeout(20)
+}
 const backup = await first.backup(join(root, 'backup')).catch(codeOf)
 const read = await first.get('key').then(() => 'answered', String)
 
