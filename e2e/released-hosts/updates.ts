@@ -59,6 +59,8 @@ const hasUpgrade = /^ +upgrade\b/m.test(helpOf())
 const formatsOf = (script: string) => readFormats({ node: process.execPath, script })
 /** An upgrade from 1b4e6eed or a later release can be undone. */
 const hasUndo = isDeepStrictEqual(await formatsOf(released), await formatsOf(CURRENT_PROGRAM))
+/** The slim guest came with 1b4e6eed too. */
+const hasOldGuest = hasProjects && !hasUndo
 // A mistake in these conditions would silently leave tests out.
 if (released.includes(`/${releasedCommits()[0]}/`)) assert.ok(hasProjects && hasUpgrade && hasUndo)
 
@@ -359,7 +361,7 @@ longTest('a project of the release keeps its client', hasProjects, (context) =>
 )
 
 // This comes last, because it changes the variables of this process.
-longTest('update gives a project of the release the slim guest', hasProjects, async (context) => {
+longTest('update gives a project of the release the slim guest', hasOldGuest, async (context) => {
   const folder = mkdtempSync(join(tmpdir(), 'released-system-'))
   context.after(() => rmSync(folder, { recursive: true }))
   chmodSync(folder, 0o711) // QEMU runs as another user.
