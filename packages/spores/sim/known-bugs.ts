@@ -129,7 +129,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a time to live goes on after its end was proposed',
-    seed: 24,
+    seed: 142,
     file: 'spores/src/core/ttl-clocks.ts',
     right: 'if (ttlMs === undefined || this.#ending.has(id)) return false',
     wrong: 'if (ttlMs === undefined) return false',

@@ -1,6 +1,6 @@
 /** Calls each public entry with wrong types, twice, and after closing. */
 import { readdirSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import type { NodeId } from '@mycelium/interface'
 import { createSystemRandom } from '@mycelium/interface/system'
 import { createMemoryPlace, createMemoryTransports } from '@mycelium/interface/testing'
@@ -27,6 +27,7 @@ const PUT = { type: 'put', key: 'key', value: BYTES }
 const TRANSACTION = { compare: [{ key: 'other', modRevision: 0n }], success: [PUT] }
 /** Releases took a number for a bigint, and it gives the right result. */
 const NUMBERS = ['1.revision', '1.from', '0.compare.0.modRevision', '2.leaseId']
+const INTERNAL = 'only a store calls it, and the public type lacks it'
 
 /** A call whose last argument is data or dependencies, which may have further fields. */
 function open(args: readonly unknown[], ...accepts: string[]): Call {
@@ -158,6 +159,8 @@ test('the exports', async () => {
   const clientDeps = { transport: transports.primary, nodes: () => [] }
   await using client = library.createPrimaryClient(clientDeps)
   const options = stores.optionsOf(0)
+  const served = await (await createStoreKit(1)).open(0)
+  const token = await served.createToken()
   await checkMisuse({
     target: library,
     // Hashing a log after each of these many calls would take minutes.
@@ -170,6 +173,7 @@ test('the exports', async () => {
       ...discoveryCalls(node),
       ...encodingCalls(),
       openStore: [{ ...options, ...ABORTABLE, address: options.listen, logger }],
+      connectStore: [{ members: [served.self], token, ...ABORTABLE, logger }],
       createPrimary: primary,
       createSharedState: 'it is createPrimary',
       createPrimaryTransports: open([{ transport: () => transports.raft }]),
@@ -193,6 +197,8 @@ test('a store', async () => {
   const kit = await createStoreKit(1)
   const store = await kit.open(0)
   await store.put('stored', 'value')
+  const backupPath = join(dirname(kit.optionsOf(0).directory), 'backup')
+  const expiring = { ...ABORTABLE, ttlMs: 600_000 }
   await checkMisuse({
     target: store,
     stored: storedIn(store, kit.optionsOf(0).directory),
@@ -201,6 +207,19 @@ test('a store', async () => {
       lead: ['lock', (): void => {}, { ...ABORTABLE, ttlMs: 60_000 }],
       watch: ['stored', ABORTABLE],
       peers: { args: [], worksClosed: true },
+      compareAndSwap: { args: ['key', 'value', 'next', expiring], accepts: ['1', '2'] },
+      list: {
+        args: ['stored', { ...ABORTABLE, after: 'stored', limit: 1, revision: 1n }],
+        accepts: NUMBERS,
+      },
+      deletePrefix: ['prefix/', ABORTABLE],
+      increment: ['counter', { ...expiring, by: 1 }],
+      json: { args: [(value: unknown) => value], worksClosed: true },
+      createToken: { args: [], worksClosed: true },
+      backup: [backupPath, ABORTABLE],
+      // Last, because no lock is granted for a minute afterwards.
+      restore: [backupPath, ABORTABLE],
+      recover: [ABORTABLE],
     },
   })
 })
@@ -218,6 +237,7 @@ test('a node of createPrimary', async () => {
       capture: [],
       checkPlace: { args: [], worksClosed: true },
       keySpace: { args: ['space'], worksClosed: true },
+      ...Object.fromEntries(['serve', 'ownGroup', 'whileClosed'].map((name) => [name, INTERNAL])),
       // Last, because `undefined` makes the node a client.
       setFolder: { args: [folder], worksClosed: true, end: () => node.setFolder?.(folder) },
     },
