@@ -7,7 +7,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { NO_PEBBLE, startPebble } from '@mycelium/test-support/pebble'
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { openProvider } from '../src/acme.ts'
 import { type AcmeAccount, createAccountKey, orderCertificate } from '../src/index.ts'
 
@@ -42,6 +42,8 @@ describe.skipIf(NO_PEBBLE)(`an order${NO_PEBBLE}`, { timeout: 300_000 }, () => {
     request = String(execFileSync('openssl', [...words.split(' '), ...names], { stdio: 'pipe' }))
   }, 120_000)
   afterAll(() => stack.disposeAsync())
+  // Pebble reuses one in a hundred of an account's authorizations, even when told to reuse none.
+  beforeEach(() => void (account = { ...account, accountKey: createAccountKey() }))
 
   it('proves each name, without root and without a token in any arguments', async () => {
     let seen: { uid: number; line: string }[] = []
