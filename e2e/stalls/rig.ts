@@ -4,7 +4,8 @@
  */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
-import { globSync, readFileSync } from 'node:fs'
+import { globSync, mkdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
@@ -28,6 +29,21 @@ const RECOVERY_MS_MAX = 240_000
 const SLACK = 1
 
 type Events = CommandResult<'events.list'>['events']
+type LanDeps = SickMachines['lanDeps']
+
+/**
+ * Keeps the sockets of the host processes off the faulty disks, as the service does in /run.
+ * connect(2) waits for the disk that has the socket, and so would the daemon's event loop.
+ */
+function withSocketsApart({ prefixes = [], dataFolders = [] }: LanDeps, folder: string): LanDeps {
+  const script = 'mount --bind "$0" "$1" && shift && exec "$@"'
+  const longer = dataFolders.map((dataFolder, index) => {
+    const paths = [join(folder, `sockets-${index + 1}`), join(dataFolder, 'vms')]
+    for (const path of paths) mkdirSync(path, { recursive: true, mode: 0o700 })
+    return (prefixes[index] ?? []).concat('sh', '-c', script, paths)
+  })
+  return { prefixes: longer, dataFolders }
+}
 
 export class Rig {
   readonly lan: DrillLan
@@ -55,7 +71,8 @@ export class Rig {
     process.stdin.on('end', () => process.exit(1)).resume() // The test has been killed.
     const machines = await SickMachines.create({ folder, hasDisks: true, cpuGroups })
     await importRowImage(folder, machines.lanDeps.dataFolders![0]!)
-    const deps = { folder, signal: new AbortController().signal, note, ...machines.lanDeps }
+    const lanDeps = withSocketsApart(machines.lanDeps, folder)
+    const deps = { folder, signal: new AbortController().signal, note, ...lanDeps }
     const rig = new Rig(await DrillLan.form(deps, SLACK), machines, folder)
     const outcome = await work(rig, JSON.parse(plan) as Plan).catch((error: unknown) => {
       console.error(error)
