@@ -159,7 +159,7 @@ async function checkBoot(world: World, hosts: Hosts, standby: Standby): Promise<
   await settle(world, hosts.active.connect(standby))
   // The marks go with a flush, and a review or two after it.
   const count = guest.writeCount + 1
-  while (guest.promised < count) await world.finish(world.sleep(LIMITS.markedMs))
+  while (guest.flushedCount < count) await world.finish(world.sleep(LIMITS.markedMs))
   const last = checkpoints.size + 40
   while (checkpoints.size < last) await world.finish(world.sleep(LIMITS.markedMs))
   const restarted = await hosts.restart(standby)

@@ -57,6 +57,11 @@ export class Guest {
     return this.#writes.length
   }
 
+  /** The number of writes before the last flush. */
+  get flushedCount(): number {
+    return this.#flushed
+  }
+
   async run(): Promise<never> {
     const { random, sleep } = this.#deps
     const flushPercent = [0, 3, 30][random.below(3)] ?? 0
