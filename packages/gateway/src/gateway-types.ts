@@ -1,4 +1,11 @@
-import type { BulkChannelProvider, Clock, Logger, Startable } from '@mycelium/interface'
+import type {
+  BulkChannelProvider,
+  Clock,
+  Logger,
+  MonotonicMs,
+  NodeId,
+  Startable,
+} from '@mycelium/interface'
 import type { Firewall } from './core/firewall.ts'
 import type { GatewayPortStats } from './core/gateway-port.ts'
 import type { RateLimit } from './core/token-bucket.ts'
@@ -52,6 +59,12 @@ export interface GatewayDeps {
    * @default none
    */
   readonly lanDevices?: LanDevices
+  /**
+   * Returns when a node's machine was last heard, if it has gone silent. It makes `waitedMs` exact
+   * where idle channels ping rarely.
+   * @default unknown
+   */
+  readonly silentSince?: (node: NodeId) => MonotonicMs | undefined
   /** Called when a guest has rebooted and has therefore lost its connections. */
   readonly booted?: (vm: string) => void
   /** Called when the output of a protected guest flows again after a takeover or a move. */
@@ -64,7 +77,7 @@ export interface GatewayDeps {
 export interface GatewayTakeover {
   /** The fencing epoch of the new host. */
   readonly fencing: bigint
-  /** The time from the former host's last release of output to the new host's first. */
+  /** The time from the former host's last sign of life to the new host's first release. */
   readonly waitedMs: number
 }
 

@@ -116,11 +116,11 @@ export class SegmentGateway implements Gateway {
     const booted = () => this.#deps.booted?.(init.vm)
     const resumed = (takeover: GatewayTakeover) => this.#deps.resumed?.(init.vm, takeover)
     const rebooted = (reboot: GatewayTakeover) => this.#deps.rebooted?.(init.vm, reboot)
-    const { clock, vlans, lanDevices } = this.#deps
+    const { clock, vlans, lanDevices, silentSince = () => undefined } = this.#deps
     const hasOwnPath = (frame: Uint8Array) =>
       hasLanTag(frame) ? lanDevices !== undefined : vlans?.receiverOf(init.vm, frame) !== undefined
     const served = new ServedVm(
-      { clock, pass, firewall, hasOwnPath, booted, resumed, rebooted },
+      { clock, pass, firewall, hasOwnPath, silentSince, booted, resumed, rebooted },
       init,
       this.#mac,
     )

@@ -1,4 +1,4 @@
-import type { BulkChannel, Clock, MonotonicMs } from '@mycelium/interface'
+import type { BulkChannel, Clock, MonotonicMs, NodeId } from '@mycelium/interface'
 import { ipv4Bytes } from '@mycelium/interface/ipv4'
 import { isGroup, isTo, parseMac } from './core/ethernet.ts'
 import type { Firewall } from './core/firewall.ts'
@@ -25,6 +25,7 @@ export interface ServedVmDeps {
   firewall(): Firewall | undefined
   /** Returns true for a frame of a private network or the LAN, which have their own filters. */
   hasOwnPath(frame: Uint8Array): boolean
+  silentSince(node: NodeId): MonotonicMs | undefined
   booted(): void
   resumed(takeover: GatewayTakeover): void
   rebooted(reboot: GatewayTakeover): void
@@ -45,6 +46,8 @@ export class ServedVm {
   readonly #rebootTimer = new RebootTimer()
   #lastHost: HostId = 0
   #fencing = 0n
+  /** Returns the last sign of life of the host that has `#fencing`. */
+  #aliveAt = (): MonotonicMs => -Infinity
   #foreign = 0
   #limited = 0
   #unsent = 0
@@ -85,10 +88,11 @@ export class ServedVm {
     const host = ++this.#lastHost
     this.#channels.set(host, channel)
     this.#senders.set(host, new FrameSender(channel))
+    const aliveAt = this.#watch(channel)
     try {
       for await (const { bytes } of channel.receive({ mayDelayAcknowledgments: true })) {
         try {
-          this.#told(host, decodeHostMessage(bytes))
+          this.#told(host, decodeHostMessage(bytes), aliveAt)
         } catch (error) {
           // Abort first, because leaving the loop would close the channel normally.
           channel.abort(error as Error)
@@ -124,18 +128,28 @@ export class ServedVm {
     this.#step({ type: 'arrived', frames })
   }
 
-  #told(host: HostId, message: HostMessage): void {
+  /** Returns a function that gives a host's last sign of life. An idle channel pings rarely. */
+  #watch(channel: BulkChannel): () => MonotonicMs {
+    let lostAt = -Infinity
+    channel.addEventListener('suspended', ({ detail }) => (lostAt = detail.since))
+    return () =>
+      Math.max(channel.stats().heardAt ?? lostAt, this.#deps.silentSince(channel.remote) ?? lostAt)
+  }
+
+  #told(host: HostId, message: HostMessage, aliveAt: () => MonotonicMs): void {
     if (message.type === 'activate' && message.fencing > this.#fencing) {
       if (this.#fencing > 0n && message.from === undefined) this.#deps.booted()
+      this.#timer.lost(this.#aliveAt())
       this.#fencing = message.fencing
     }
+    if (message.type === 'activate' && message.fencing === this.#fencing) this.#aliveAt = aliveAt
     const now = this.#deps.clock.now()
     const silentMs = this.#rebootTimer.step(message, now)
     if (silentMs !== undefined)
       this.#deps.rebooted({ fencing: message.fencing, waitedMs: silentMs })
+    const waitedMs = this.#timer.step(message, now)
     if (message.type !== 'sent') {
       this.#step({ type: 'told', host, message })
-      const waitedMs = this.#timer.step(message, now)
       if (waitedMs !== undefined) this.#deps.resumed({ fencing: message.fencing, waitedMs })
       return
     }

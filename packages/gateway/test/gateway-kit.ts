@@ -11,6 +11,7 @@ import {
   createGateway,
   createVmPort,
   type Gateway,
+  type GatewayDeps,
   type GatewaysVmPort,
   type GatewayVm,
 } from '../src/index.ts'
@@ -23,7 +24,7 @@ const PATIENCE_MS = 20_000
 export const VM = 'vm'
 export const GUEST_VM: GatewayVm = { vm: VM, mac: GUEST.mac, addresses: [GUEST.address] }
 
-const clock = createSystemClock()
+export const clock = createSystemClock()
 const deps = { clock, random: createSystemRandom() }
 /** A port goes on without its gateways after 300 ms, which a busy machine can exceed. */
 const slowClock: Clock = {
@@ -110,14 +111,18 @@ export class World {
     return channels
   }
 
-  async gateway(name = 'gateway', vms: readonly GatewayVm[] = [GUEST_VM]): Promise<TestGateway> {
+  async gateway(
+    name = 'gateway',
+    vms: readonly GatewayVm[] = [GUEST_VM],
+    more: Partial<GatewayDeps> = {},
+  ): Promise<TestGateway> {
     const channels = await this.channels(name)
     const segment = new MemorySegment()
     const logged: string[] = []
     const booted: string[] = []
     const logger: Logger = { log: (_, event) => logged.push(event) }
     const gateway = createGateway(
-      { channels, segment, clock, logger, booted: (vm) => booted.push(vm) },
+      { channels, segment, clock, logger, booted: (vm) => booted.push(vm), ...more },
       { vms, mac: '02:00:00:00:00:09' },
     )
     this.#stack.use(gateway)

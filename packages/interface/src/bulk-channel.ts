@@ -100,6 +100,7 @@ export interface BulkChannel extends AsyncDisposable, EventSource<BulkChannelEve
   stats(): BulkStats
 }
 export interface BulkChannelEvents {
+  /** `since` is the peer's last sign of life, which may be that it has ended the last link. */
   suspended: { readonly since: MonotonicMs }
   resumed: { readonly gapMs: number }
   closed: { readonly reason?: Error }

@@ -3,12 +3,22 @@ import type { HostMessage } from './gateway-port.ts'
 
 /**
  * Measures how long a guest's output stands still when another host resumes it: from the former
- * host's last release to the new host's first. Output that is not held has no releases, and a guest
- * that boots loses its clients, so neither is measured.
+ * host's last sign of life to the new host's first release. If output was already waiting by then,
+ * it counts from the first such frame. Output that is not held has no releases, and a guest that
+ * boots loses its clients, so neither is measured.
  */
 export class TakeoverTimer {
   #fencing: FencingEpoch = 0n
   #last: { readonly fencing: FencingEpoch; readonly at: MonotonicMs } | undefined
+  /** When the first frame since the last release arrived. */
+  #heldAt: MonotonicMs = Infinity
+
+  /** Reports the former host's last sign of life. An idle guest's last release is much older. */
+  lost(aliveAt: MonotonicMs): void {
+    const last = this.#last
+    if (last?.fencing !== this.#fencing) return
+    this.#last = { ...last, at: Math.max(last.at, Math.min(aliveAt, this.#heldAt)) }
+  }
 
   /** Takes a message of any host. Returns the wait in ms if this message ends a takeover. */
   step(message: HostMessage, now: MonotonicMs): number | undefined {
@@ -17,7 +27,10 @@ export class TakeoverTimer {
       this.#fencing = fencing
       if (message.from === undefined) this.#last = undefined
     }
-    if (fencing !== this.#fencing || (type !== 'release' && type !== 'open')) return undefined
+    if (fencing !== this.#fencing) return undefined
+    if (type === 'sent') this.#heldAt = Math.min(this.#heldAt, now)
+    if (type !== 'release' && type !== 'open') return undefined
+    this.#heldAt = Infinity
     const last = this.#last
     this.#last = type === 'release' ? { fencing, at: now } : undefined
     return last && last.fencing < fencing ? now - last.at : undefined

@@ -40,3 +40,16 @@ it.each([
   const all = [boot(1n), sent(1n), ...messages]
   expect(all.flatMap((one, now) => timer.step(one, now) ?? [])).toEqual(waits)
 })
+
+it.each([
+  ['the last sign of life, if the guest was idle', { aliveAt: 6_500 }, 1_000],
+  ['the last release, if nothing later is known', { aliveAt: -Infinity }, 7_500],
+  ['the first frame that was held', { aliveAt: 6_500, sentAt: 4_000 }, 3_500],
+])('counts a takeover from %s', (_, times: { aliveAt: number; sentAt?: number }, waitedMs) => {
+  const timer = new TakeoverTimer()
+  for (const message of [boot(1n), sent(1n), release(1n)]) timer.step(message, 0)
+  if (times.sentAt) timer.step(sent(1n), times.sentAt)
+  timer.lost(times.aliveAt)
+  timer.step(resume(2n), 7_400)
+  expect(timer.step(release(2n), 7_500)).toBe(waitedMs)
+})

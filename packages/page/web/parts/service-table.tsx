@@ -3,7 +3,8 @@ import type { ComponentChildren, VNode } from 'preact'
 import { useNetwork } from '../client/network.ts'
 import { pathOf, type Service } from '../client/services.ts'
 import { useCommand } from '../client/use-command.ts'
-import { durationText, sentence } from '../core/text.ts'
+import { takeoverText } from '../core/takeovers.ts'
+import { sentence } from '../core/text.ts'
 import { Loading, type Row, Table } from './layout.tsx'
 import { Badge, MachineLink, Urls } from './values.tsx'
 
@@ -17,14 +18,6 @@ export function ServiceTable(props: {
     hasHistory && { type: 'vm.takeover', limit: 200 },
     30_000,
   )
-  const longestWait = ({ name, kind }: Service): string | undefined => {
-    if (data === undefined || (kind !== 'project' && kind !== 'VM')) return undefined
-    const takeovers = data.events.filter(({ subject }) => subject === name)
-    const waits = takeovers.flatMap(({ waitedMs }) => waitedMs ?? [])
-    if (waits.length > 0)
-      return `The longest recorded takeover took ${durationText(Math.max(...waits))}.`
-    return takeovers.length > 0 ? undefined : 'No takeover is recorded.'
-  }
   const rows = props.services.map((service): Row => {
     const { kind, name, state, node, message, urls, vm, isLoading } = service
     const isAtRisk = state === 'running' && vm !== undefined && !vm.isProtected
@@ -37,7 +30,7 @@ export function ServiceTable(props: {
       node && <MachineLink node={node} />,
       <div>
         <div class={isAtRisk ? 'warn toned' : ''}>{sentence(splitRemedy(message)[0])}</div>
-        <small>{!isAtRisk && longestWait(service)}</small>
+        <small>{!isAtRisk && vm && data && takeoverText(vm, data.events)}</small>
       </div>,
       isLoading ? <Loading /> : urls.length > 0 && <Urls urls={urls.slice(0, 2)} />,
     ]

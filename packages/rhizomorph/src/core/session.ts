@@ -309,12 +309,13 @@ export class Session<Message extends OutgoingMessage> {
   }
 
   #dropLink(number: number, why: string, now: MonotonicMs): void {
-    if (this.#links.get(number) === undefined) return
+    const link = this.#links.get(number)
+    if (link === undefined) return
     this.#effects.push({ type: 'disconnect', link: number, why })
-    this.#linkLost(number, { why }, now)
+    this.#linkLost(number, { why }, now, link.heardAt)
   }
 
-  #linkLost(number: number, loss: LossReason, now: MonotonicMs): void {
+  #linkLost(number: number, loss: LossReason, now: MonotonicMs, heardAt = now): void {
     const link = this.#links.get(number)
     if (link === undefined) return
     this.#sender.forget(number)
@@ -330,7 +331,7 @@ export class Session<Message extends OutgoingMessage> {
     }
     if (wasUp && isLast) {
       this.#suspendedAt = now
-      this.#effects.push({ type: 'suspended', since: now })
+      this.#effects.push({ type: 'suspended', since: heardAt })
     }
     const isOver = this.#suspendedAt !== undefined && this.#paths.isPeerGone
     if (isOver) return this.#finish({ by: 'loss', why: 'nobody listens there any more' })

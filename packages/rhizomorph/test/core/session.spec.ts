@@ -136,7 +136,9 @@ describe('session', () => {
     expect(rig.frames()).toEqual([{ type: 'pong', token: 5 }])
     for (const now of [200, 300, 400, 429]) expect(rig.tickAt(now)).toEqual([])
     const types = ['disconnect', 'link-down', 'suspended', 'connect']
-    expect(typesOf(rig.tickAt(430))).toEqual(types)
+    const effects = rig.tickAt(430)
+    expect(typesOf(effects)).toEqual(types)
+    expect(effects).toContainEqual({ type: 'suspended', since: 130 })
   })
 
   it('pings before it declares a peer silent, since this process may have been paused', () => {

@@ -42,6 +42,11 @@ export class KeepAlives {
     return this.isHeard(node) ? this.#partners.get(node)?.heardAt : undefined
   }
 
+  /** Returns the last sign of life of a node that is no longer heard. */
+  silentSince(node: NodeId): MonotonicMs | undefined {
+    return this.isHeard(node) ? undefined : this.#partners.get(node)?.heardAt
+  }
+
   /** Replaces the nodes to watch. Returns true if one that was heard is gone. */
   setPartners(nodes: readonly NodeId[]): boolean {
     const wanted = new Set(nodes)

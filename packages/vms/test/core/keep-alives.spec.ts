@@ -6,6 +6,16 @@ import { KeepAlives, PROBE_WAIT_MS, RETRY_MS } from '../../src/core/keep-alives.
 const QUIET_MS = 120
 const SEEDS = Array.from({ length: 50 }, (_, seed) => seed)
 
+it('keeps the last sign of life of a machine that has gone silent', () => {
+  const [self, other] = ['a', 'b'] as [NodeId, NodeId]
+  const core = new KeepAlives(self, QUIET_MS)
+  core.setPartners([other])
+  core.heard(other, 50)
+  expect(core.silentSince(other)).toBeUndefined()
+  for (const now of [1_000, 2_000]) core.tick(now)
+  expect(core.silentSince(other)).toBe(50)
+})
+
 /** A daemon on a path whose messages take 1 to 10 ms. */
 class Daemon {
   readonly id: NodeId

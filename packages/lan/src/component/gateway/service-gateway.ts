@@ -7,6 +7,7 @@ import {
   type SplicingInit,
   type SplicingSegment,
   type Gateway,
+  type GatewayDeps,
   type GatewayVmStats,
   type HairpinSegment,
   LanDevices,
@@ -52,7 +53,7 @@ const BURST_BYTES_MIN = 20_000
 /** Each response to a keepalive costs a checkpoint, and a reboot closes the connections anyway. */
 const GUEST_KEEP_ALIVE_MS = 300_000
 
-export interface ServiceGatewayDeps extends GuestFirewallsDeps {
+export interface ServiceGatewayDeps extends GuestFirewallsDeps, Pick<GatewayDeps, 'silentSince'> {
   readonly clock: Clock
   readonly logger: Logger
   /** Accepts channels from host processes on this and other machines. */

@@ -1,6 +1,6 @@
 import { PeerMessage, type PeerRequestDeps } from '@mycelium/component/peers'
 import type { NodeContext } from '@mycelium/component'
-import type { NodeId } from '@mycelium/interface'
+import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import { KeepAlives, PROBE_WAIT_MS } from '../../core/keep-alives.ts'
 import { QUIET_MS } from './channel-times.ts'
@@ -47,6 +47,11 @@ export class SharedKeepAlive {
   /** Returns true if the node's daemon or kernel was heard within {@link QUIET_MS}. */
   isHeard(node: NodeId): boolean {
     return this.#core.isHeard(node)
+  }
+
+  /** Returns the last sign of life of a node that is no longer heard. */
+  silentSince(node: NodeId): MonotonicMs | undefined {
+    return this.#core.silentSince(node)
   }
 
   /** Sets the nodes to watch. The list may repeat nodes, and contain this one. */

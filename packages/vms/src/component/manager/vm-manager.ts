@@ -85,6 +85,7 @@ export class VmManager implements AsyncDisposable {
   #hosts: LocalHosts | undefined
   #grants: LocalGrants | undefined
   #consoles: Consoles | undefined
+  #keepAlive: SharedKeepAlive | undefined
   #reconciler: VmReconciler | undefined
 
   constructor(deps: VmManagerDeps, init: VmManagerInit) {
@@ -101,8 +102,9 @@ export class VmManager implements AsyncDisposable {
     const channels = new MergedChannels([this.#near, deps.channels])
     const reachesLan = (namespace: string): boolean => this.definitions.reachesLan(namespace)
     const offerDetails = () => readerDetails(deps.releases)
+    const silentSince = (node: NodeId) => this.#keepAlive?.silentSince(node)
     this.own = new OwnGateway(
-      { ...deps, channels, reachesLan, self: this.#self, offerDetails },
+      { ...deps, channels, reachesLan, self: this.#self, offerDetails, silentSince },
       init,
     )
     this.images = deps.images
@@ -238,7 +240,7 @@ export class VmManager implements AsyncDisposable {
     this.#definitions = this.#ends.use(definitions)
     await this.#near.start()
     this.#ends.use(this.#near)
-    const keepAlive = this.#startKeepAlive()
+    const keepAlive = (this.#keepAlive = this.#startKeepAlive())
     const hosts = this.#createHosts(definitions, keepAlive, changed)
     this.#hosts = this.#ends.use(hosts)
     const grants = this.#ends.use(new LocalGrants(this.#deps, hosts))
