@@ -59,7 +59,10 @@ const db = service('httpd -h /bin; nc -l -p 7000 -e cat; sleep 1d', {
 })
 write('store', { db }, 'data')
 const client = `until nc db 80 -e true; do sleep 1; done; nc db 7000 -e sh -c '${COUNT}'; sleep 1d`
-const app = service(client, { networks: ['data', 'jobs'], ports: ['81:81'] })
+const app = service(`httpd -p 81 -h /bin; ${client}`, {
+  networks: ['data', 'jobs'],
+  ports: ['81:81'],
+})
 write('shop', { app }, 'data', 'jobs')
 // Guests boot faster without a standby.
 const SIZE = ['--memory', '512', '--survive', 'memory', '--standbys', '0']

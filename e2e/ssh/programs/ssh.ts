@@ -35,7 +35,9 @@ await until('ssh api@garden call access.whoami', /"ann"/)
 
 writeFileSync(join(ann.folder, 'compose.yaml'), `${COMPOSE}    ports: ['22:22']\n`)
 const { archivePath } = await prepareContainerArchive('busybox')
-await mycelium(`deploy ${ann.folder} --archive ${archivePath} --standbys 0 --cpus 1`)
+// A deploy that starts the service would wait for port 22, whose server comes later.
+await mycelium(`deploy ${ann.folder} --archive ${archivePath} --standbys 0 --cpus 1 --no-start`)
+await mycelium('start photos')
 note('deployed')
 await useDocker(ann, async () => (await audits()).join())
 note('docker works')

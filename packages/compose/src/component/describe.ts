@@ -12,6 +12,7 @@ import {
 import { keepsRestarting, mergeRestarts, QUIET_MS } from '../core/restarts.ts'
 import type { ServiceStatus } from '../core/service-status.ts'
 import { noteOf, stateWith, troublesOf } from '../core/troubles.ts'
+import { withLinks } from '../core/web-links.ts'
 import type { Call } from './call.ts'
 import type { ProjectView } from './commands.ts'
 import type { Context, Lan, Vm } from './context.ts'
@@ -82,7 +83,7 @@ export async function describe(
     services,
     ...(record.git && { git: record.git }),
     ...(record.following && { isFollowing: true }),
-    urls: [...(site?.urls ?? []), ...urls],
+    urls: [...(site?.urls ?? []), ...withLinks(urls, record.httpCandidates)],
     notes: [
       ...(containers ?? []).flatMap(waitingNote),
       ...outOfMemoryNotes({ services, vm }),

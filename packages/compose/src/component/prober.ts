@@ -1,9 +1,6 @@
 /** Probes the ports and HTTPS names of projects as a client would. See ADR 128. */
-import { BlockList, isIPv4 } from 'node:net'
-import { networkInterfaces } from 'node:os'
 import { isDeepStrictEqual } from 'node:util'
 import { isFullNode, type Offer, ReconcileLoop } from '@mycelium/component'
-import { takesConnections } from '@mycelium/vms'
 import {
   FirstAnswers,
   idleServices,
@@ -16,20 +13,17 @@ import {
 } from '../core/client-view.ts'
 import type { Conditions } from '../core/project-health.ts'
 import { untilNextRound } from '../core/round-times.ts'
+import { askForHttp, ownSubnets, probe, PROBES_SERVICE, probersOf } from './client-probes.ts'
 import type { Context, Lan, Vm } from './context.ts'
 import { stateOf } from './describe.ts'
 import { findGuest } from './guest.ts'
-import { LIST_MAX, offeredHealth, offeredSigns, unansweredOffer } from './health-offers.ts'
-import { answersAt, shakesHandsAt } from './https/probe.ts'
+import { offeredHealth, offeredSigns, unansweredOffer } from './health-offers.ts'
 import { hasRoute, siteOf } from './https/sites.ts'
 import type { ProjectRecord } from './store.ts'
 import { isInFirstDeploy } from './troubles.ts'
 
-/** The service by which a node says that it probes, and which subnets it is on. */
-const SERVICE = 'mycelium-probes'
 /** The time between the starts of two rounds after a failure. */
 const RETRY_MS = 5_000
-const CONNECT_MS_MAX = 5_000
 
 interface Probed {
   readonly silences: Silences
@@ -53,7 +47,7 @@ export class Prober {
 
   get offers(): readonly Offer[] {
     const found = [...this.#probed.values()].flatMap(({ offer }) => offer ?? [])
-    return [{ service: SERVICE, details: { subnets: this.#subnets } }, ...found]
+    return [{ service: PROBES_SERVICE, details: { subnets: this.#subnets } }, ...found]
   }
 
   /** Runs until `signal` aborts. Never rejects. */
@@ -140,6 +134,9 @@ export class Prober {
       .map(({ label }) => label)
       .filter((label) => [...wasUnused, ...first.unused].includes(label))
     await this.#remember(record, { answered: Object.fromEntries(answered), unused }, signal)
+    if (record.underway) return
+    const answering = own.filter((_, index) => answers[index])
+    await askForHttp(this.#context, record, { lan, answering }, { signal })
   }
 
   /** Unlike the silence of a takeover or a boot, this includes the start of the services. */
@@ -165,16 +162,8 @@ export class Prober {
    * counts only if there is no other.
    */
   #isProber(vm: Vm | undefined, targets: readonly Target[]): boolean {
-    const { directory, membership } = this.#context
-    const others = directory
-      .offersOf(SERVICE)
-      .filter(({ node, isReached }) => isReached && node !== membership.node)
-      .map(({ node, details }) => ({ node, subnets: details?.['subnets'] ?? [] }))
-    const able = [{ node: membership.node, subnets: this.#subnets }, ...others]
-      .filter(({ subnets }) => targets.every(({ address }) => !address || isIn(subnets, address)))
-      .map(({ node }) => node)
-      .sort()
-    return (able.find((node) => node !== vm?.node) ?? able[0]) === membership.node
+    const able = probersOf(this.#context, this.#subnets, targets)
+    return (able.find((node) => node !== vm?.node) ?? able[0]) === this.#context.membership.node
   }
 }
 
@@ -186,28 +175,4 @@ function targetsOf(record: ProjectRecord, lan: Lan, conditions: Conditions | und
     ...(published ? portTargets(published) : []),
     ...(site ? siteTargets(site, shared, conditions) : []),
   ]
-}
-
-async function probe(target: Target): Promise<boolean> {
-  const { address } = target
-  if (address === undefined) return false
-  if (target.type === 'port')
-    return await takesConnections(`${address}:${target.port}`, target.isRelayed, CONNECT_MS_MAX)
-  return await (target.type === 'request' ? answersAt : shakesHandsAt)(address, target.url)
-}
-
-function ownSubnets(): string[] {
-  return Object.values(networkInterfaces())
-    .flatMap((addresses = []) => addresses)
-    .flatMap(({ family, cidr }) => (family === 'IPv4' && cidr ? cidr : []))
-    .slice(0, LIST_MAX)
-}
-
-function isIn(subnets: readonly string[], address: string): boolean {
-  const list = new BlockList()
-  for (const subnet of subnets) {
-    const [host = '', prefix] = subnet.split('/')
-    if (isIPv4(host) && Number(prefix) <= 32) list.addSubnet(host, Number(prefix))
-  }
-  return list.check(address)
 }

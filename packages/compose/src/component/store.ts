@@ -66,6 +66,15 @@ const endingSchema = z.object({
   at: z.number(),
 })
 
+/** A `Candidate`. */
+const candidateSchema = z.object({
+  service: z.string(),
+  port: z.int(),
+  target: z.int(),
+  isHttp: z.boolean().optional(),
+  timeoutCount: z.int().optional(),
+})
+
 /** The schema is loose, so that an update preserves the fields of later versions. */
 const schema = z.looseObject({
   /** Version 2 has a `namespace`. An earlier release would find no guest for such a project. */
@@ -118,6 +127,8 @@ const schema = z.looseObject({
   answered: z.record(z.string(), z.array(z.string()).readonly()).optional(),
   /** The published ports that have never answered, and that probes no longer wait for. */
   unused: z.array(z.string()).readonly().optional(),
+  /** The published ports that may speak HTTP, with what they have answered. */
+  httpCandidates: z.array(candidateSchema).optional().catch(undefined),
 })
 
 /** A project's record in the shared state. Its VM has its settings, and its guest all the rest. */

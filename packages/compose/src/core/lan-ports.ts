@@ -24,15 +24,15 @@ export function lanPortsOf(ports: readonly ProjectPort[], hasRange: boolean): st
 
 /** Formats ports as a Compose file or `run -p` gives them, with the port in the container. */
 export function typedPortsOf({ ports, model }: Pick<ProjectSource, 'ports' | 'model'>): string[] {
-  return inRanges(
-    ports.map((one) => {
-      const { target = one.port } =
-        model.services[one.service]?.ports?.find(
-          ({ published, protocol }) => published === `${one.port}` && protocol === one.protocol,
-        ) ?? {}
-      return { ...one, target }
-    }),
+  return inRanges(ports.map((one) => ({ ...one, target: targetOf(model, one) })))
+}
+
+/** Returns the port in the container to which a published port leads. */
+export function targetOf(model: ProjectSource['model'], one: ProjectPort): number {
+  const found = model.services[one.service]?.ports?.find(
+    ({ published, protocol }) => published === `${one.port}` && protocol === one.protocol,
   )
+  return found?.target ?? one.port
 }
 
 interface Mapping extends Pick<ProjectPort, 'port' | 'protocol'> {

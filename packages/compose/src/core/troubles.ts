@@ -7,6 +7,7 @@ import type { Shortages } from './usage.ts'
 
 /** The most ports and names that a message lists. */
 const LISTED_MAX = 3
+const LATE = 'clients get no answer yet from'
 const MORE_MEMORY = "unless it leaks, raise its mem_limit or the project's --memory; "
 
 /** The kinds, with the state that each gives a project. Causes come before their effects. */
@@ -82,11 +83,7 @@ export function troublesOf(facts: ProjectFacts): Trouble[] {
       'start or reconnect its gateways; mycelium lan says what they lack',
     ),
     ...each('silent', listed('clients get no answer from', unanswered?.silent), silenceFix(facts)),
-    ...each(
-      'late',
-      listed('clients get no answer yet from', unanswered?.late),
-      `wait, or see mycelium logs ${name}`,
-    ),
+    ...each('late', listed(LATE, unanswered?.late), `wait, or see mycelium logs ${name}`),
     ...each(
       'unmeasured',
       unmeasured === undefined ? [] : [`its disks cannot be measured (${unmeasured})`],
@@ -108,11 +105,17 @@ export function noteOf({ message, fix }: Pick<Trouble, 'message' | 'fix'>): stri
   return `${message.charAt(0).toUpperCase()}${message.slice(1)}. To do: ${fix}`
 }
 
+/** True for the line of `ps` that names the ports which do not answer yet. */
+export function isLateNote(note: string): boolean {
+  return note.toLowerCase().startsWith(LATE)
+}
+
 function each(kind: Trouble['kind'], messages: readonly string[] = [], fix = ''): Trouble[] {
   return messages.map((message) => ({ kind, state: STATES[kind], message, fix }))
 }
 
-function listed(start: string, labels: readonly string[] = []): string[] {
+/** Returns a text that names the first labels, or none if there is no label. */
+export function listed(start: string, labels: readonly string[] = []): string[] {
   const more = labels.length > LISTED_MAX ? ` and ${labels.length - LISTED_MAX} more` : ''
   return labels.length > 0 ? [`${start} ${labels.slice(0, LISTED_MAX).join(', ')}${more}`] : []
 }

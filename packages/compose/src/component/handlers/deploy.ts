@@ -5,6 +5,7 @@
 import { NotReadyError } from '@mycelium/component'
 import { wantedImages } from '../../core/guest-model.ts'
 import type { OpenContent, ProjectSource } from '../../core/project-source.ts'
+import { candidatesOf } from '../../core/web-links.ts'
 import type { ProjectEngine } from '../../engine/project-engine.ts'
 import { type Call, SHARED_STATE } from '../call.ts'
 import { applyOrder, attempting, judge, type Order, sealOf } from '../changes/carry-out.ts'
@@ -94,12 +95,18 @@ async function carryOut(
   }
 }
 
-/** Records shares and devices, closes an old site, readies the guest, and begins the change. */
+/** Records what the project uses, closes an old site, readies the guest, and begins the change. */
 async function prepare(run: Run): Promise<void> {
   const { context, input, call, found } = run
+  const source = sourceOf(input, '')
   const record = await context.records.change(
     run.record,
-    (now) => ({ ...sharesOf(input, now.shares), serialDevices: found.serial.devices }),
+    (now) => ({
+      ...sharesOf(input, now.shares),
+      serialDevices: found.serial.devices,
+      // A port may pass all that it gets on to a serial device.
+      httpCandidates: found.serial.devices?.length ? [] : candidatesOf(source, now.httpCandidates),
+    }),
     call,
   )
   run.record = record

@@ -10,18 +10,30 @@ import { type Call, contentsOf, notingProgress } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { isOutage, withProjectLock } from '../project-lock.ts'
+import { awaitPorts } from './await-ports.ts'
 import { deploy, type Deploying } from './deploy.ts'
 
 /** The most consecutive attempts that get no further than an earlier one. */
 const ATTEMPTS_MAX = 8
 const RETRY_MS = 2_000
 
-/** Runs {@link deploy} under the project's lock. An outage before it has the lock fails at once. */
+/** Deploys a project, and then waits for its ports. That wait blocks no other command. */
 export async function deployResuming(
   context: Context,
   input: Input<'project.deploy'>,
   call: Call,
   origin: Omit<Deploying, 'id'> = { open: contentsOf(call) },
+): Promise<Result<'project.deploy'>> {
+  const done = await deployLocked(context, input, call, origin)
+  return { ...done, project: await awaitPorts(context, done.project, input.source.ports, call) }
+}
+
+/** Runs {@link deploy} under the project's lock. An outage before it has the lock fails at once. */
+async function deployLocked(
+  context: Context,
+  input: Input<'project.deploy'>,
+  call: Call,
+  origin: Omit<Deploying, 'id'>,
 ): Promise<Result<'project.deploy'>> {
   const progress = new Progress()
   const watched = notingProgress(call, progress)
