@@ -133,6 +133,8 @@ double Extend(Loop& loop, Info info) {
   return waited_ms;
 }
 
+uint64_t TakeWritten(Loop& loop, Info info) { return Named<Front>(loop, info[0])->TakeWritten(); }
+
 // Ends a delegation and returns its state. The log is returned in one buffer, because thousands of
 // small ones would take ten times as long.
 Value Recall(Loop& loop, Info info) {
@@ -216,6 +218,7 @@ class LoopObject : public Napi::ObjectWrap<LoopObject> {
                         Method<StateOf>("stateOf"),
                         Method<Serve>("serve"),
                         Method<Extend>("extend"),
+                        Method<TakeWritten>("takeWritten"),
                         Method<Recall>("recall"),
                         Method<AddClient>("addClient"),
                         Method<TakePassed>("takePassed"),

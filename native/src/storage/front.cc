@@ -200,6 +200,7 @@ bool Client::Begin(Delegation& delegation) {
       delegation.Read(offset, be32toh(head_.length), std::move(answer));
       break;
     case kWrite:
+      front_->written_bytes_ += payload_.size;
       delegation.Write(offset, payload_, be16toh(head_.flags) == kFua, std::move(answer));
       break;
     default:

@@ -30,6 +30,8 @@ class Front : public Actor {
   // first.
   std::shared_ptr<const Delegation> Recall();
   void Close() override { Recall(); }
+  // Returns the bytes that delegations have written to each replica since the last call.
+  uint64_t TakeWritten() { return std::exchange(written_bytes_, 0); }
   // Returns the active delegation, or null.
   Delegation* delegation() const {
     return delegation_ && !delegation_->has_ended() ? delegation_.get() : nullptr;
@@ -44,6 +46,7 @@ class Front : public Actor {
   std::vector<std::weak_ptr<Client>> clients_;
   std::shared_ptr<Delegation> delegation_;
   size_t ordinary_in_a_row_ = 0;
+  uint64_t written_bytes_ = 0;
   bool is_holding_ = false;
 };
 

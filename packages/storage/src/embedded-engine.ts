@@ -326,7 +326,8 @@ export class Engine extends TypedTarget<EmbeddedEngineEvents> implements Embedde
         await attachment[Symbol.asyncDispose]()
         this.#opened.delete(attachment)
       }
-      return { ...attachment, close: dispose, [Symbol.asyncDispose]: dispose }
+      const { writes } = volume.driver
+      return { ...attachment, writes, close: dispose, [Symbol.asyncDispose]: dispose }
     })
   }
 

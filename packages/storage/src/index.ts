@@ -68,4 +68,5 @@ export type {
   OpenOptions,
   VolumeAttachment,
   VolumeEngine,
+  VolumeWrites,
 } from './volume-engine.ts'

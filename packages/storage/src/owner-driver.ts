@@ -70,8 +70,11 @@ interface OwnerDriverInit {
 export class OwnerDriver {
   readonly #deps: OwnerDriverDeps
   readonly id: string
+  /** See `VolumeAttachment.writes`. */
+  readonly writes: { localBytes: number; remoteBytes: number } = { localBytes: 0, remoteBytes: 0 }
+  readonly #self: NodeId
   readonly #core: Owner
-  readonly #lines = new Map<number, Line>()
+  readonly #lines = new Map<number, { readonly node: NodeId; readonly line: Line }>()
   readonly #calls = new Map<number, PromiseWithResolvers<Outcome>>()
   readonly #ended = new AbortController()
   readonly #tick: Alarm
@@ -91,6 +94,7 @@ export class OwnerDriver {
     }
     this.#deps = deps
     this.id = init.id
+    this.#self = init.self
     const unixOffsetMs = clock.unixMs() - clock.now()
     this.#core = new Owner({ ...init, ...sizes, epoch: lease.epoch, unixOffsetMs }, clock.now())
     this.#tick = new Alarm(clock, () => this.#step({ type: 'tick' }))
@@ -108,6 +112,11 @@ export class OwnerDriver {
   async lend(fastPath: FastPath, loan: number, signal: AbortSignal): Promise<void> {
     this.#candidate = fastPath
     await this.run({ type: 'lend', loan }, signal)
+  }
+
+  /** Counts data that was sent to the replica on a node. */
+  countWrite(node: NodeId, bytes: number): void {
+    this.writes[node === this.#self ? 'localBytes' : 'remoteBytes'] += bytes
   }
 
   /** Ends the delegation, if there is one. */
@@ -144,7 +153,7 @@ export class OwnerDriver {
     this.recall()
     this.#tick.set(undefined)
     this.#cancelRetry?.()
-    for (const line of this.#lines.values()) line.close()
+    for (const { line } of this.#lines.values()) line.close()
     for (const call of this.#calls.values()) call.reject(reason)
     this.#deps.onEnded()
   }
@@ -174,9 +183,9 @@ export class OwnerDriver {
       case 'connect':
         return this.#connect(effect.session, effect.node)
       case 'send':
-        return this.#lines.get(effect.session)?.send(effect.id, effect.request)
+        return this.#send(effect)
       case 'disconnect':
-        this.#lines.get(effect.session)?.close()
+        this.#lines.get(effect.session)?.line.close()
         return void this.#lines.delete(effect.session)
       case 'lend':
         this.#fastPath = this.#candidate
@@ -210,7 +219,13 @@ export class OwnerDriver {
         this.#step({ type: 'lost', session })
       },
     })
-    this.#lines.set(session, line)
+    this.#lines.set(session, { node, line })
+  }
+
+  #send({ session, id, request }: Extract<OwnerEffect, { readonly type: 'send' }>): void {
+    const to = this.#lines.get(session)
+    if (to && request.type === 'write') this.countWrite(to.node, request.bytes.length)
+    to?.line.send(id, request)
   }
 
   /** Writes the record, and retries until it succeeds or the lease ends. */

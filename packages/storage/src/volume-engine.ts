@@ -44,6 +44,14 @@ export interface OpenOptions extends AbortOptions {
   readonly key?: Uint8Array
 }
 
+/** The bytes of data that were written to replicas, including those that brought one up to date. */
+export interface VolumeWrites {
+  /** Those for the replica on this node. */
+  readonly localBytes: number
+  /** The sum of those for the other replicas. */
+  readonly remoteBytes: number
+}
+
 /** A volume served as a disk to other local programs. Disposing does not release the lease. */
 export interface VolumeAttachment<
   Volume extends BlockVolume = BlockVolume,
@@ -56,6 +64,8 @@ export interface VolumeAttachment<
   readonly continuity: number
   /** The volume that is served. It closes with the attachment. */
   readonly volume: Volume
+  /** Counters that grow while it is attached. They are absent if the engine does not count. */
+  readonly writes?: VolumeWrites
 }
 
 /**

@@ -62,6 +62,17 @@ describe.skipIf(noRing)(`the native and TypeScript data paths ${noRing}`, () => 
     expect(found).toEqual(found.map(() => found[0]))
   })
 
+  test('count the bytes for the local replica and for the others', async () => {
+    for (const owner of [A, C]) {
+      await using network = await networkWith()
+      await using guest = await Guest.on(network, owner)
+      if (owner === A) await guest.natively()
+      await guest.write(0, randomBytes(MIB))
+      const [localBytes, remoteBytes] = owner === A ? [MIB, MIB] : [0, 2 * MIB]
+      await expect.poll(() => guest.attachment.writes).toEqual({ localBytes, remoteBytes })
+    }
+  })
+
   test("read each other's encrypted blocks, and holes", async () => {
     const [key, one, other] = [randomBytes(64), randomBytes(3 * BLOCK), randomBytes(3 * BLOCK)]
     await using network = await networkWith([B], { key })

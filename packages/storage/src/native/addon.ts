@@ -71,6 +71,8 @@ export interface NativeLoop {
    * @returns how many milliseconds the slowest replica's reply is outstanding
    */
   extend(front: number, untilMs: number): number
+  /** Returns the bytes that were written to each replica since the last call. */
+  takeWritten(front: number): number
   /** Ends the delegation, and any `hold`. */
   recall(front: number): NativeAccount | undefined
 

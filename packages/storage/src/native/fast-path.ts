@@ -109,6 +109,7 @@ export class NativeFastPath implements FastPath {
     const { loop } = this.#deps.thread
     const nodes = this.#delegation?.nodes ?? []
     const found = loop.recall(this.#front)
+    this.#countWritten()
     loop.trim()
     this.#delegation = undefined
     this.#alarm.set(undefined)
@@ -184,8 +185,15 @@ export class NativeFastPath implements FastPath {
 
   #extend(): void {
     const { thread, driver, clock } = this.#deps
+    this.#countWritten()
     if (thread.loop.extend(this.#front, this.#untilMs()) >= this.#patienceMs) driver.recall()
     else this.#alarm.set(clock.now() + POLL_INTERVAL_MS)
+  }
+
+  #countWritten(): void {
+    const { thread, driver } = this.#deps
+    const bytes = thread.loop.takeWritten(this.#front)
+    for (const node of this.#delegation?.nodes ?? []) driver.countWrite(node, bytes)
   }
 
   /**
