@@ -11,7 +11,7 @@ const REVIEWED = {
     access.login access.logout access.whoami key.create key.list key.remove namespace.list
     house.list https.list network.list page.credentials page.passkeys page.show vm.list`,
   'shop=read': `
-    project.list snapshot.list vm.reach`,
+    project.list snapshot.list vm.costs vm.reach`,
   'shop=operate': `
     project.logs project.restart project.start project.stop project.update project.volumes
     project.check-updates project.schedule

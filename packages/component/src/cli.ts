@@ -57,7 +57,8 @@ export {
   type SecretInit,
   withPassphrase,
 } from './cli/secret-source.ts'
-export { renderDuration, renderTable } from './cli/table.ts'
+export { renderTable } from './cli/table.ts'
+export { renderDuration } from './core/units.ts'
 export { printsVerbatim, printVerbatim } from './cli/verbatim.ts'
 export { yesOption } from './cli/yes-option.ts'
 export {

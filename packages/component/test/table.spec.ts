@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
-import { renderDuration, renderTable } from '../src/cli/table.ts'
+import { renderTable } from '../src/cli/table.ts'
+import { renderDuration } from '../src/core/units.ts'
 
 it('aligns columns, and does not pad the last one', () => {
   const rows = [

@@ -1,4 +1,5 @@
 /** The exports that code without I/O may import. */
+export { costLines } from './core/cost-lines.ts'
 export { type DelayedGuest, delayTroubleOf, ignoredDelay } from './core/delay-texts.ts'
 export { allowedCpusIn } from './core/host-tuning.ts'
 export { linkLines } from './core/link-estimate.ts'

@@ -6,6 +6,7 @@
 export { ADDRESSES_PREFIX, PROBE_PROTOCOL, THROWAWAY_OWNER, VMS_PREFIX } from './constants.ts'
 export { VM_COMMANDS, VM_TTL_MS } from './component/commands.ts'
 export { vmComponents } from './component/component.ts'
+export { COST_COMMANDS } from './component/costs/commands.ts'
 export type { GatewayOfNode, ServedGuest } from './component/gateway-of-node.ts'
 export { type MadeImage, makeImage } from './component/images/made-images.ts'
 export {

@@ -21,17 +21,3 @@ export function renderTable(
 function pad(cell: string, width: number): string {
   return cell + ' '.repeat(Math.max(0, width - [...cell].length))
 }
-
-/** Formats a duration for people: `3 d`, `2 h`, `5 min` or `12 s`. */
-export function renderDuration(ms: number): string {
-  const seconds = Math.round(ms / 1_000)
-  const units = [
-    [86_400, 'd'],
-    [3_600, 'h'],
-    [60, 'min'],
-  ] as const
-  for (const [length, unit] of units) {
-    if (seconds >= 2 * length) return `${Math.floor(seconds / length)} ${unit}`
-  }
-  return `${seconds} s`
-}

@@ -1,4 +1,5 @@
 import { renderTable } from '@mycelium/component/cli'
+import { costLines } from '@mycelium/vms/core'
 import { restartsText } from '../core/restarts.ts'
 import { sizeText, usageText } from '../core/usage.ts'
 import type { ProjectView } from './commands.ts'
@@ -24,6 +25,7 @@ export function projectLines({
     ...(first ? renderTable(first, more) : []),
     ...(usage ? [usageText(usage)] : []),
     ...(vm?.hostMemory ? [`hosts: ${vm.hostMemory.message}`] : []),
+    ...(vm?.cost ? costLines(vm.cost) : []),
     ...(vm?.delay ? [`delay: ${vm.delay.message}`] : []),
     ...(namespace ? [`namespace: ${namespace}`] : []),
     ...(updates?.windows.length ? [`updates: ${updates.windows.join('; ')}`] : []),

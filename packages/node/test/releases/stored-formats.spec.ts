@@ -49,6 +49,7 @@ const NUMBERED = {
   'ssh-record': 'ssh/src/component/store.ts',
   'state-snapshot': 'spores/src/core/primary-snapshot.ts',
   'task-grant': 'tasks/src/component/store.ts',
+  'vm-costs': 'vms/src/component/costs/store.ts',
   'vm-definition': 'vms/src/component/definition.ts',
   'vm-disk-state': 'endophyte/src/core/disk-state.ts',
   'vm-record': 'endophyte/src/core/vm-record.ts',

@@ -9,7 +9,8 @@ import { addImage } from './cli/image.ts'
 import { addVm } from './cli/vm.ts'
 import { VM_COMMANDS } from './commands.ts'
 import { VMS_PREFIX } from '../constants.ts'
-import { vmMetrics } from '../core/vm-figures.ts'
+import { costMetrics, vmMetrics } from '../core/vm-figures.ts'
+import { COST_COMMANDS } from './costs/commands.ts'
 import { hasTraces } from './folders.ts'
 import { IMAGE_COMMANDS } from './images/commands.ts'
 import { SCREEN_COMMANDS } from './screen/commands.ts'
@@ -54,11 +55,11 @@ const vms = defineComponent({
   records: VMS_PREFIX,
   isWantedAtStart: async ({ gateway }, paths) => gateway !== '' || (await hasTraces(paths)),
   settings: VMS_SETTINGS,
-  commands: { ...VM_COMMANDS, ...CONNECT_COMMANDS, ...SCREEN_COMMANDS },
+  commands: { ...VM_COMMANDS, ...CONNECT_COMMANDS, ...COST_COMMANDS, ...SCREEN_COMMANDS },
   cli: (program, act) => {
     for (const add of [addVm, addHostRole]) add(program, act)
   },
-  idleMetrics: vmMetrics([]),
+  idleMetrics: [...vmMetrics([]), ...costMetrics([])],
   words: VMS_WORDS,
   dev: async (init) => await (await import('./dev.ts')).prepareDev(init),
   loadSecret: async () => (await import('./secret.ts')).USER_DATA,

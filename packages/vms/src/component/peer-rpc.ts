@@ -2,6 +2,7 @@ import type { PeerDeclaration } from '@mycelium/component/peers'
 import { VM_PORTS } from '@mycelium/lan'
 import { CONSOLES } from './screen/consoles.ts'
 import { CONVERSION_JOBS } from './conversion/peer-rpc.ts'
+import { COSTS } from './costs/peer-rpc.ts'
 import { CLAIMS, REVIEWS } from './grants/peer-rpc.ts'
 import { DISK_COPIES } from './health/disk-copies.ts'
 import { HOLDINGS } from './reconciler/host-survey.ts'
@@ -21,6 +22,7 @@ export const PEERS: readonly PeerDeclaration[] = [
   CLAIMS,
   REVIEWS,
   RENEWALS,
+  COSTS,
   DISK_COPIES,
   OLDER_COPIES,
   CONVERSION_JOBS,

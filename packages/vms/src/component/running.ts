@@ -9,7 +9,10 @@ import {
 import { resume, vmConvertAndChange } from './conversion/converter.ts'
 import { createConversions } from './conversion/running.ts'
 import type { CommandInput, VM_COMMANDS } from './commands.ts'
-import { vmMetrics } from '../core/vm-figures.ts'
+import { costMetrics, vmMetrics } from '../core/vm-figures.ts'
+import type { COST_COMMANDS } from './costs/commands.ts'
+import { vmCosts } from './costs/handlers.ts'
+import { CostRecorder } from './costs/recorder.ts'
 import { drainHooksOf } from './drain/running.ts'
 import type { GatewayOfNode } from './gateway-of-node.ts'
 import { vmReboot } from './handlers/change.ts'
@@ -48,14 +51,19 @@ import type { VmManagerDeps, VmManagerInit } from './manager/context.ts'
 import { VmManager } from './manager/vm-manager.ts'
 
 type RunningVms = Providing<
-  typeof VM_COMMANDS & typeof CONNECT_COMMANDS & typeof SCREEN_COMMANDS,
+  typeof VM_COMMANDS & typeof CONNECT_COMMANDS & typeof COST_COMMANDS & typeof SCREEN_COMMANDS,
   VmsOfNode & GatewayOfNode & { readonly vms: VmsView }
 >
 
 /** Creates the `vms` component: the VM manager, the private ports and the command handlers. */
 export function createVms(context: VmManagerDeps, config: ConfigOf<VmsShape>): RunningVms {
   const init: VmManagerInit = { ...config, resume: (vm) => resume(converter, vm) }
-  const vms: VmManager = new VmManager(context, init)
+  const costs: CostRecorder = new CostRecorder(context, {
+    vms: () => (vms.areKnown ? vms.definitions.all : undefined),
+    hosts: () => context.hosting.hosts,
+  })
+  const vms: VmManager = new VmManager({ ...context, followVolume: costs.followVolume }, init)
+  vms.loops.add(costs)
   const converter = createConversions(context, vms)
   const snapshots = createSnapshots(context, vms, config.vmScrubDays)
   const vmSystems = createVmSystems(converter)
@@ -72,33 +80,22 @@ export function createVms(context: VmManagerDeps, config: ConfigOf<VmsShape>): R
       await vms.start()
       void advice.watch(signal)
       void ports.serve()
-      for (const part of [converter, snapshots, screens]) part.start()
+      for (const part of [converter, snapshots, screens, costs]) part.start()
       if (config.autoRebalance) await startRebalancer({ ...context, ...converter }, signal)
     },
     handlers: {
-      'vm.create': handler(vmCreate),
-      'vm.plan': handler(vmPlan),
-      'vm.list': handler(vmList),
-      'vm.show': handler(vmShow),
-      'vm.reach': handler(reachVm),
+      ...managerHandlers(handler),
+      'vm.show': handler((_, input) => vmShow(vms, costs, input)),
+      'vm.costs': handler((_, input) => vmCosts(vms, costs, input)),
       'vm.connect': (input, options) => context.askState(() => ports.relay(input, options)),
       'vm.screen': (input, options) => context.askState(() => screens.relay(input, options)),
-      'vm.console': handler(vmConsole),
-      'vm.start': handler(vmStart),
-      'vm.stop': handler(vmStop),
-      'vm.reboot': handler(vmReboot),
       'vm.change': handler((_, input, options) => vmConvertAndChange(converter, input, options)),
-      'vm.protect': handler(vmProtect),
-      'vm.rules': handler(vmRules),
       'vm.migrate': handler(async (_, input, options) => {
         const { migrate } = await import('./placement/placer.ts')
         return await migrate({ ...context, ...converter }, input, options)
       }),
-      'vm.failover': handler(vmFailover),
-      'vm.verify': handler(vmVerify),
       'vm.scrub': handler((_, { name }, options) => snapshots.scrub(name, options)),
       ...olderCopies.handlers,
-      'vm.delete': handler(vmDelete),
     },
     ...drainHooksOf({ vms, clock: context.clock, workload: context.workload }),
     ...shutdownHookOf(context.clock, vms),
@@ -115,11 +112,30 @@ export function createVms(context: VmManagerDeps, config: ConfigOf<VmsShape>): R
     ],
     offers: () => [...(vms.gateway ? [vms.gateway.offer] : []), ...advice.offers],
     refresh: () => advice.check(),
-    metrics: () => vmMetrics(vms.hostStates),
+    metrics: () => [...vmMetrics(vms.hostStates), ...costMetrics(costs.totals())],
     [Symbol.asyncDispose]: async () => {
       for (const part of [ports, screens, renewal, olderCopies]) part[Symbol.dispose]()
-      for (const part of [snapshots, converter, vms]) await part[Symbol.asyncDispose]()
+      for (const part of [costs, snapshots, converter, vms]) await part[Symbol.asyncDispose]()
     },
+  }
+}
+
+/** Returns the handlers that need nothing but the manager. */
+function managerHandlers(handler: ReturnType<typeof handlerMakerOf>) {
+  return {
+    'vm.create': handler(vmCreate),
+    'vm.plan': handler(vmPlan),
+    'vm.list': handler(vmList),
+    'vm.reach': handler(reachVm),
+    'vm.console': handler(vmConsole),
+    'vm.start': handler(vmStart),
+    'vm.stop': handler(vmStop),
+    'vm.reboot': handler(vmReboot),
+    'vm.protect': handler(vmProtect),
+    'vm.rules': handler(vmRules),
+    'vm.failover': handler(vmFailover),
+    'vm.verify': handler(vmVerify),
+    'vm.delete': handler(vmDelete),
   }
 }
 

@@ -1,5 +1,6 @@
 /** Derives alerts and metrics from the state that a VM's host process reports, without I/O. */
 import type { Metric } from '@mycelium/component/core'
+import type { Cost } from './cost-history.ts'
 import type { DelayFigures } from './delay-watch.ts'
 
 /** The reported state. Times are in milliseconds and refer to the last checkpoint. */
@@ -35,10 +36,7 @@ export function vmMetrics(hosts: readonly (readonly [string, VmFigures])[]): rea
     name: `mycelium_vm_${name}`,
     type: 'gauge',
     help,
-    values: active.flatMap(([vm, figures]) => {
-      const value = valueOf(figures)
-      return value === undefined ? [] : [{ value, labels: { vm } }]
-    }),
+    values: byVm(active, valueOf),
   })
   const seconds = (ms: number | undefined): number | undefined => ms && ms / 1_000
   return [
@@ -59,4 +57,33 @@ export function vmMetrics(hosts: readonly (readonly [string, VmFigures])[]): rea
       ({ pace, delay }) => delay?.slowdown ?? pace?.intensity,
     ),
   ]
+}
+
+/** Returns the counters of what each VM costs this machine, as its active host or as a standby. */
+export function costMetrics(totals: readonly (readonly [string, Cost])[]): readonly Metric[] {
+  const counter = (
+    name: string,
+    help: string,
+    valueOf: (cost: Cost) => number | undefined,
+  ): Metric => ({
+    name: `mycelium_vm_${name}`,
+    type: 'counter',
+    help,
+    values: byVm(totals, valueOf),
+  })
+  return [
+    counter('sent_bytes', 'Bytes sent to the other hosts of the VM.', (cost) => cost.sentBytes),
+    counter('written_bytes', 'Bytes written to disk for the VM.', (cost) => cost.writtenBytes),
+    counter('cpu_seconds', 'CPU time of its host process and QEMU.', (cost) => cost.cpuMs / 1_000),
+  ]
+}
+
+function byVm<Figures>(
+  vms: readonly (readonly [string, Figures])[],
+  valueOf: (figures: Figures) => number | undefined,
+): Metric['values'] {
+  return vms.flatMap(([vm, figures]) => {
+    const value = valueOf(figures)
+    return value === undefined ? [] : [{ value, labels: { vm } }]
+  })
 }

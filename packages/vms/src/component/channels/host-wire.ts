@@ -46,6 +46,8 @@ const hostState = z.object({
   pace: vmPace.optional(),
   delay: vmDelay.optional(),
   boot: vmBoot.optional(),
+  /** The bytes of all messages to the VM's other hosts. Earlier releases name none. */
+  sentBytes: z.int().optional(),
   /** The number of in-sync standbys. Only the active host reports it. */
   backupCount: z.int().optional(),
   /** The percentage that has been copied to each standby that is being filled. */

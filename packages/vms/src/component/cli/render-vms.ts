@@ -4,6 +4,7 @@ import { type CommandContext, renderDuration, renderTable } from '@mycelium/comp
 import { describeRules } from '@mycelium/component/core'
 import type { CommandResult } from '../commands.ts'
 import { describeScrub } from '../schemas/disk-scrub.ts'
+import { costLines } from '../../core/cost-lines.ts'
 import { warningLine } from './warning-line.ts'
 
 export type Vm = CommandResult<'vm.list'>['vms'][number]
@@ -64,6 +65,7 @@ export function renderVm(
     ...renderScrub(vm),
     ...(vm.rules ? ['', `rules: ${describeRules(vm.rules)}`] : []),
     ...(vm.hostMemory ? ['', `memory: ${vm.hostMemory.message}`] : []),
+    ...(vm.cost ? ['', ...costLines(vm.cost)] : []),
     ...(vm.delay ? ['', `delay: ${vm.delay.message}`] : []),
     ...(vm.siteDelay ? ['', `sites: ${vm.siteDelay}`] : []),
     ...renderUnable(vm),

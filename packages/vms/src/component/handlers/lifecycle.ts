@@ -8,6 +8,7 @@ import { undone } from '../../core/conversion.ts'
 import { bestStandby, describeLack, hasRoom, whyNotNew } from '../../core/plan-vm-hosts.ts'
 import { reservesMemory } from '../../core/vm-memory.ts'
 import { checkScratchHost } from '../conversion/scratch-host.ts'
+import type { CostRecorder } from '../costs/recorder.ts'
 import { type VmDefinition, withVersion } from '../definition.ts'
 import { standbysIn, describeVm, fixOfLost, withPowerCut } from '../describe.ts'
 import { describeLoss, fixOfLostDisk, isDiskLost } from '../health/describe-files.ts'
@@ -15,7 +16,7 @@ import { planBoot } from '../host/plan-boot.ts'
 import { stateOf, type VmView } from '../leases/vm-view.ts'
 import type { WriteOffInit } from '../leases/vm-leases.ts'
 import { describeSystemAge } from '../images/system-age.ts'
-import { describeHostMemory } from '../load/describe-usage.ts'
+import { describeUsage } from '../load/describe-usage.ts'
 import { checkRoomToBoot } from '../placement/room-to-boot.ts'
 import type { VmManager } from '../manager/vm-manager.ts'
 import { checkStopped } from '../volume/vm-volumes.ts'
@@ -36,6 +37,7 @@ export async function vmList(vms: VmManager): Promise<CommandResult<'vm.list'>> 
 
 export async function vmShow(
   vms: VmManager,
+  costs: CostRecorder,
   { name, withUsage }: CommandInput<'vm.show'>,
 ): Promise<CommandResult<'vm.show'>> {
   const definition = await definitionOf(vms, name)
@@ -45,7 +47,7 @@ export async function vmShow(
   // The last words of a standby that is being filled are about an earlier connection.
   const isFilled = state?.role === 'backup' && vm.message.includes('copying to')
   const usage =
-    withUsage && (await describeHostMemory(vms, definition, vm.node as NodeId | undefined))
+    withUsage && (await describeUsage(vms, costs, definition, vm.node as NodeId | undefined))
   return {
     vm: { ...vm, ...usage },
     ...(state && {

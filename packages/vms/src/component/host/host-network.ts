@@ -1,7 +1,7 @@
 import { generateKeyPairSync } from 'node:crypto'
 import type { EndophyteHostDeps } from '@mycelium/endophyte'
 import { createVmPort, type GatewaysVmPort } from '@mycelium/gateway'
-import type { Clock, NodeId, Random } from '@mycelium/interface'
+import type { BulkChannel, Clock, NodeId, Random } from '@mycelium/interface'
 import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import type { NodeChannels, NodeChannelsInit, UnixChannels } from '@mycelium/rhizomorph'
 import { createPrimaryLeases } from '@mycelium/spores'
@@ -39,6 +39,10 @@ export class HostNetwork implements AsyncDisposable {
   readonly #watches: PeerWatches
   #transports: { readonly node: RelayedTransport; readonly vm: RelayedTransport } | undefined
   #links: readonly NodeChannels[] = []
+  #hosts: NodeChannels | undefined
+  /** The bytes of each channel to a host that are in `#sentBytes`. */
+  readonly #counted = new WeakMap<BulkChannel, number>()
+  #sentBytes = 0
   #voters: ReplicaLinks | undefined
   #leaseRelease: LeaseRelease | undefined
   #port: GatewaysVmPort | undefined
@@ -92,6 +96,16 @@ export class HostNetwork implements AsyncDisposable {
     this.#port = port
     const watchPeer = this.#watches.detectorOver(leaseRelease)
     return { leases, channels: hosts, watchPeer, leaseRelease, ...(port && { port }) }
+  }
+
+  /** Returns the bytes sent to other hosts. A channel that has ended counts as at the last call. */
+  countSent(): number {
+    for (const channel of this.#hosts?.channels ?? []) {
+      const { acceptedBytes, resentBytes } = channel.stats()
+      this.#sentBytes += acceptedBytes + resentBytes - (this.#counted.get(channel) ?? 0)
+      this.#counted.set(channel, acceptedBytes + resentBytes)
+    }
+    return this.#sentBytes
   }
 
   /** Renews the certificate of the links. It expires after a day, and each setup brings one. */
@@ -157,6 +171,7 @@ export class HostNetwork implements AsyncDisposable {
     const own = { reporter, parts: this.#parts, credentials, transports }
     const { far, hosts } = createHostLinks({ clock, random, ...own, surroundings }, setup)
     this.#links = [far, hosts]
+    this.#hosts = hosts
     this.#watches.slowDown(this.#links, { hasMemory: survive === undefined, ttlMs })
     await hosts.start()
     return { daemons: new DaemonChannels({ self, near, far }), hosts }

@@ -108,7 +108,7 @@ class HostProcess implements AsyncDisposable {
     this.#vm = vm
     this.#release = release
     const tell = (message: FromHost): boolean => this.#tell(message)
-    const reporter = new StateReporter(tell)
+    const reporter = new StateReporter(tell, () => this.#network.countSent())
     this.#reporter = reporter
     this.#network = new HostNetwork({ ...deps, reporter, tell }, vm)
     this.#commands = new GuestCommands({ reporter, tell })

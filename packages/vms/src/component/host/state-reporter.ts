@@ -30,6 +30,7 @@ const NOT_ACTIVE: Partial<HostState> = {
  */
 export class StateReporter {
   readonly #tell: (message: FromHost) => void
+  readonly #countSent: () => number
   #state: HostState = { role: 'starting', text: 'starting', hasMemory: false }
   #machine: Extract<FromHost, { readonly type: 'machine' }> | undefined
   #takeover: Takeover | undefined
@@ -38,8 +39,10 @@ export class StateReporter {
     this.#log(`${count} lines were dropped, because the log could not be written`),
   )
 
-  constructor(tell: (message: FromHost) => void) {
+  /** @param countSent - returns `HostState.sentBytes`, which each report brings up to date */
+  constructor(tell: (message: FromHost) => void, countSent = (): number => 0) {
     this.#tell = tell
+    this.#countSent = countSent
   }
 
   /** True if this process has memory from which the guest runs or could resume. */
@@ -226,7 +229,7 @@ export class StateReporter {
 
   #change(change: Partial<HostState>): void {
     const { role, text } = this.#state
-    this.#state = { ...this.#state, ...change }
+    this.#state = { ...this.#state, ...change, sentBytes: this.#countSent() }
     const now = this.#state
     // Also log it, because the daemon may be down when a host ends.
     if (now.role !== role || now.text !== text) this.#log(`${now.role}: ${now.text}`)

@@ -3,6 +3,7 @@
  * a guest's pages, as `smaps` would. A process that has ended counts as zero.
  */
 import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
+import { open, readFile } from 'node:fs/promises'
 import { readThreadTimes } from '@mycelium/interface/system'
 import type { CpuReading } from '../../core/cpu-meter.ts'
 
@@ -10,6 +11,8 @@ import type { CpuReading } from '../../core/cpu-meter.ts'
 const TICK_MS = 10
 /** The unit of `st_blocks`. */
 const BLOCK_BYTES = 512
+/** `pagemap` has an entry for each page, whose highest bit is set if the page is in memory. */
+const PAGEMAP = { entryBytes: 8, presentBit: 0x80, readBytes: 2 ** 18 } as const
 
 function orElse<Value>(fallback: Value, read: () => Value): Value {
   try {
@@ -59,6 +62,46 @@ export function readUsedMs(pids: readonly number[]): number {
       .map(Number)
   })
   return TICK_MS * sum(ticks)
+}
+
+/** Returns the bytes that these processes have caused to be written to disks. */
+export function readWrittenBytes(pids: readonly number[]): number {
+  const fields = pids.map((pid) => /^write_bytes: (\d+)/m.exec(textOf(`/proc/${pid}/io`)))
+  return sum(fields.map((field) => Number(field?.[1] ?? 0)))
+}
+
+/**
+ * Returns the memory of an emulator's translated code, which is in its anonymous mappings that are
+ * both writable and executable. These files wait while the process changes its mappings.
+ */
+export async function readTranslatedBytes(pid: number): Promise<number> {
+  const { entryBytes, presentBit, readBytes } = PAGEMAP
+  try {
+    const maps = await readFile(`/proc/${pid}/maps`, 'latin1')
+    const pageBytes = pageBytesIn(await readFile('/proc/self/auxv'))
+    await using pagemap = await open(`/proc/${pid}/pagemap`)
+    const entries = Buffer.alloc(readBytes)
+    let pages = 0
+    for (const [, ...range] of maps.matchAll(/^(\w+)-(\w+) rwx. \w+ 00:00 /gm)) {
+      const [start = 0, end = 0] = range.map((hex) => (parseInt(hex, 16) / pageBytes) * entryBytes)
+      for (let at = start; at < end; at += readBytes) {
+        const { bytesRead } = await pagemap.read(entries, 0, Math.min(readBytes, end - at), at)
+        for (let top = entryBytes - 1; top < bytesRead; top += entryBytes)
+          if (entries[top]! & presentBit) pages++
+      }
+    }
+    return pages * pageBytes
+  } catch {
+    return 0
+  }
+}
+
+/** Finds `AT_PAGESZ` in an auxiliary vector, which consists of pairs of 64-bit words. */
+function pageBytesIn(vector: Buffer): number {
+  const AT_PAGESZ = 6n
+  let at = 0
+  while (vector.readBigUInt64LE(at) !== AT_PAGESZ) at += 16
+  return Number(vector.readBigUInt64LE(at + 8))
 }
 
 /** Returns how long these threads have waited for a CPU, or 0 if the kernel does not count it. */

@@ -15,8 +15,8 @@ type Host = Pick<LocalHost, 'pid' | 'qemuPid' | 'vcpuThreads' | 'state'>
 /** The host processes on this machine, by the name of their VM. */
 export type MeasuredHosts = ReadonlyMap<string, Host>
 
-const pidsOf = ({ pid, qemuPid }: Host): number[] => [pid ?? [], qemuPid ?? []].flat()
-const identityOf = (host: Host): string => [host.state.role, ...pidsOf(host)].join()
+export const pidsOf = ({ pid, qemuPid }: Host): number[] => [pid ?? [], qemuPid ?? []].flat()
+export const identityOf = (host: Host): string => [host.state.role, ...pidsOf(host)].join()
 
 export function measureGuest(host: Host): GuestUse {
   const { own, shared } = readUsedBytes(pidsOf(host))

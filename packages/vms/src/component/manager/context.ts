@@ -6,10 +6,12 @@ import type { VmDefinition } from '../definition.ts'
 import type { HostingOfNode } from '../hosting/hosting.ts'
 import type { ImageManager } from '../images/image-manager.ts'
 import type { VmsShape } from '../settings.ts'
+import type { ServeDiskDeps } from '../volume/serve-disk.ts'
 
 export interface VmManagerDeps
   extends NodeContext, NodeLinks, PrimaryState, HostingOfNode, VolumesOfNode {
   readonly images: ImageManager
+  readonly followVolume?: NonNullable<ServeDiskDeps['followVolume']>
 }
 
 export interface VmManagerInit extends Pick<

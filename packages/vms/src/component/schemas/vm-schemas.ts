@@ -3,6 +3,7 @@ import { name, nameOfNode, nodeId, placementRules } from '@mycelium/component'
 import { vmName } from '@mycelium/lan'
 import { VM_TTL_MS } from '@mycelium/lan/core'
 import * as z from 'zod'
+import { costSummary } from './costs.ts'
 import { diskScrub } from './disk-scrub.ts'
 import { applianceFields, port } from './appliance.ts'
 import { delayReport, hostLink } from './host-figures.ts'
@@ -148,13 +149,21 @@ export const vm = z.lazy(() =>
     hostMemory: z
       .object({
         hosts: z.array(
-          z.object({ node: nodeId, reservedMebibytes: z.int(), usedMebibytes: z.int().optional() }),
+          z.object({
+            node: nodeId,
+            reservedMebibytes: z.int(),
+            usedMebibytes: z.int().optional(),
+            /** The part of `usedMebibytes` that an emulator's translated code takes. */
+            translatedMebibytes: z.int().optional(),
+          }),
         ),
         /** The size to which it may grow, if it reserves only what it needs. */
         ceilingMebibytes: z.int().optional(),
         message: z.string(),
       })
       .optional(),
+    /** With `withUsage`: what it has cost the machines that ran it, once that is measured. */
+    cost: costSummary.optional(),
     /** The number of CPUs. Nodes of the first release omit this field and the next. */
     cpus: z.int().optional(),
     /** The VM hosts that cannot take over this VM. */

@@ -1,5 +1,6 @@
 import { codeOf, withRemedy } from '@mycelium/component'
 import type { BulkChannel, Logger } from '@mycelium/interface'
+import type { VolumeWrites } from '@mycelium/storage'
 import type { Volumes } from '@mycelium/storage/component'
 import * as z from 'zod'
 import { volumeNameOf } from '../definition.ts'
@@ -18,9 +19,16 @@ const FINAL: ReadonlySet<unknown> = new Set(['ERR_STORAGE_WRITES_LOST', 'ERR_STO
 
 const nbdBlockdev = z.object({ server: z.object({ path: z.string() }), export: z.string() })
 
+export interface ServeDiskDeps {
+  readonly volumes: Pick<Volumes, 'attach'>
+  readonly logger: Logger
+  /** Follows the counters of a VM's volume until the result is disposed of. */
+  readonly followVolume?: (vm: string, writes: VolumeWrites) => Disposable
+}
+
 /** Serves a VM's volume to its host process for as long as the channel lasts. Never rejects. */
 export async function serveDisk(
-  { volumes, logger }: { readonly volumes: Pick<Volumes, 'attach'>; readonly logger: Logger },
+  { volumes, logger, followVolume }: ServeDiskDeps,
   channel: BulkChannel,
 ): Promise<void> {
   const { vm } = partsOf(channel.purpose)
@@ -40,6 +48,7 @@ export async function serveDisk(
       ...(resume !== undefined && { resume }),
       ...(away !== undefined && { away: [away] }),
     })
+    using _followed = disk.writes && followVolume?.(vm, disk.writes)
     disk.lease.lost.throwIfAborted()
     disk.lease.lost.addEventListener('abort', end)
     const { server, export: exportName } = nbdBlockdev.parse(disk.blockdev)

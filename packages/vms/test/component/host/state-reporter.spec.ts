@@ -58,7 +58,13 @@ it('reports a host that stays after a move as a standby, without its former figu
   told = []
   reporter.tellAll()
   expect(told.map(({ type }) => type)).toEqual(['state', 'machine'])
-  expect(state()).toEqual({ role: 'backup', text: 'waits', hasMemory: true, isDiskHung: false })
+  expect(state()).toEqual({
+    role: 'backup',
+    text: 'waits',
+    hasMemory: true,
+    isDiskHung: false,
+    sentBytes: 0,
+  })
 })
 
 it('still reports a missing disk in its final state', () => {
