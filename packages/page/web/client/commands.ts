@@ -8,7 +8,7 @@ import type { MACHINE_COMMANDS, PLACEMENT_COMMANDS } from '@mycelium/management/
 import type { LINKS_COMMANDS } from '@mycelium/rhizomorph/component'
 import type { VOLUME_COMMANDS } from '@mycelium/storage/component'
 import type { LAN_COMMANDS } from '@mycelium/lan'
-import type { SCREEN_COMMANDS, VM_COMMANDS } from '@mycelium/vms'
+import type { COST_COMMANDS, SCREEN_COMMANDS, VM_COMMANDS } from '@mycelium/vms'
 import type { LOAD_COMMANDS, PAGE_COMMANDS } from '../../src/component/index.ts'
 import { type CommandLine, HEARTBEAT_MS, type StreamInput } from '../../src/wire.ts'
 import { fromBase64 } from './base64.ts'
@@ -17,6 +17,7 @@ import { NoContactError, parse, post } from './http.ts'
 type Specs = NodeCommands &
   typeof ACCESS_COMMANDS &
   typeof BACKUP_COMMANDS &
+  typeof COST_COMMANDS &
   typeof HISTORY_COMMANDS &
   typeof LAN_COMMANDS &
   typeof LINKS_COMMANDS &

@@ -1,5 +1,7 @@
 /** Prepares text and numbers for people. */
-import { type NodeNames, nodeIdsIn, withNodeNames } from '@mycelium/component/core'
+import { bytesText, type NodeNames, nodeIdsIn, withNodeNames } from '@mycelium/component/core'
+
+export { bytesText }
 
 /** The escape sequences with which programs colour logs (ECMA-48, section 5.4), and a line's CR. */
 const CONTROL_SEQUENCE = /\u001b\[[0-?]*[ -/]*[@-~]|\r(?=\n|$)/g
@@ -20,21 +22,18 @@ export function sentence(text: string): string {
   return text.replace(common, (word) => word.charAt(0).toUpperCase() + word.slice(1))
 }
 
-export function bytesText(bytes: number): string {
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
-  const power = Math.floor(Math.log2(Math.max(1, bytes)) / 10)
-  const value = bytes / 1_024 ** power
-  return `${Number(value.toFixed(value < 100 ? 1 : 0))} ${units[power] ?? ''}`
-}
-
 /** Puts the memory that guests use, if it is known, beside the memory that they reserve. */
 export function reservedText(memory: {
   readonly reservedMebibytes: number
   readonly usedMebibytes?: number | undefined
+  /** The part of the used memory that an emulator's translated code takes. */
+  readonly translatedMebibytes?: number | undefined
 }): string {
-  const { reservedMebibytes, usedMebibytes } = memory
-  const used = usedMebibytes === undefined ? '' : `${bytesText(usedMebibytes * 2 ** 20)} used, `
-  return `${used}${bytesText(reservedMebibytes * 2 ** 20)} reserved`
+  const { reservedMebibytes, usedMebibytes, translatedMebibytes: code = 0 } = memory
+  const size = (mebibytes: number): string => bytesText(mebibytes * 2 ** 20)
+  const plus = code > 0 ? ` plus ${size(code)} of translated code` : ''
+  const used = usedMebibytes === undefined ? '' : `${size(usedMebibytes - code)} used${plus}, `
+  return `${used}${size(reservedMebibytes)} reserved`
 }
 
 export function durationText(ms: number): string {

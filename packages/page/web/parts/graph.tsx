@@ -10,7 +10,8 @@ const SPAN_MS_MIN = 10 * SAMPLE_INTERVAL_MS
 
 interface GraphProps {
   readonly label: string
-  readonly points: readonly (readonly [unixMs: number, value: number])[]
+  /** A value of null breaks the line. */
+  readonly points: readonly (readonly [unixMs: number, value: number | null])[]
   /** The top of the scale. @default the highest value */
   readonly max?: number
   readonly format: (value: number) => string
@@ -20,7 +21,8 @@ interface GraphProps {
 export function Graph({ label, points, max, format }: GraphProps): VNode {
   const box = useRef<HTMLDivElement>(null)
   const [times, values] = [points.map(([at]) => at), points.map(([, value]) => value)]
-  const [end = 0, peak] = [times.at(-1), Math.max(0, ...values)]
+  const [end = 0, peak] = [times.at(-1), Math.max(0, ...values.map((value) => value ?? 0))]
+  const last = values.at(-1) ?? null
   useEffect(() => {
     const parent = box.current
     if (parent === null) return undefined
@@ -33,6 +35,8 @@ export function Graph({ label, points, max, format }: GraphProps): VNode {
       width: parent.clientWidth,
       height: HEIGHT,
     })
+    const isGap = (index: number): boolean => (values[index] ?? null) === null
+    const lonely = [...values.keys()].filter((at) => !isGap(at) && isGap(at - 1) && isGap(at + 1))
     const options: uPlot.Options = {
       ...size(),
       ms: 1,
@@ -52,8 +56,9 @@ export function Graph({ label, points, max, format }: GraphProps): VNode {
           stroke: COLORS.line,
           fill: COLORS.area,
           width: 2,
-          points: { show: false },
-          value: (_, value) => format(value ?? 0),
+          // A value without a neighbour has no line.
+          points: { show: false, filter: () => lonely, size: 6, fill: COLORS.line },
+          value: (_, value) => (value === null ? '–' : format(value)),
         },
       ],
     }
@@ -73,7 +78,8 @@ export function Graph({ label, points, max, format }: GraphProps): VNode {
       <figcaption>
         <b>{label}</b>{' '}
         <span class="muted">
-          {format(values.at(-1) ?? 0)} now, {format(peak)} at most
+          {last !== null && `${format(last)} now, `}
+          {format(peak)} at most
         </span>
       </figcaption>
       <div class="graph muted" ref={box} aria-hidden="true" />

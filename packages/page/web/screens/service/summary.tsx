@@ -9,6 +9,7 @@ import { bytesText, reservedText, sentence } from '../../core/text.ts'
 import { Events } from '../../parts/events.tsx'
 import { Card, Facts, Loaded, type Row, Table } from '../../parts/layout.tsx'
 import { Badge, MachineLink, Urls } from '../../parts/values.tsx'
+import { Costs } from './costs.tsx'
 import { Usage } from './usage.tsx'
 
 export function Summary({ kind, name, node, urls, vm, project, namespace = '' }: Service): VNode {
@@ -51,6 +52,7 @@ export function Summary({ kind, name, node, urls, vm, project, namespace = '' }:
       </Card>
       {isMeasured && <Usage measured={{ ...(measured && { data: measured }), error }} />}
       {project && <Containers {...project} measured={measured} />}
+      {vm && <Costs name={name} />}
       {kind === 'volume' && <Replicas name={name} />}
       {may('read') && (
         <Card title="What happened">
