@@ -2,7 +2,7 @@
 import { type AppliedModel, resolvedTextsOf } from './applied-model.ts'
 import { withoutSecrets } from './failure-message.ts'
 import { type ComposeModel, type ComposeService, HOST_VARIABLE } from './project-source.ts'
-import { valueAt } from './read/outline.ts'
+import { durationMsAt, valueAt } from './read/outline.ts'
 import { secretKindOf } from './read/secret-names.ts'
 import type { ServiceStatus } from './service-status.ts'
 
@@ -10,8 +10,6 @@ import type { ServiceStatus } from './service-status.ts'
 const MONITOR_MS = 10_000
 /** How much of a health check's output is reported. */
 const OUTPUT_CHARACTERS_MAX = 300
-/** The units of a duration in Go, in which Compose prints it. */
-const UNIT_MS: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1000, ms: 1 }
 
 /** True if the service has `deploy.update_config.failure_action: rollback`. */
 export function asksForRollback(service: ComposeService): boolean {
@@ -23,14 +21,9 @@ export function rollsBackOnFailure(model: ComposeModel): boolean {
   return Object.values(model.services).some(asksForRollback)
 }
 
-/** Returns `deploy.update_config.monitor`. Units below a millisecond count as nothing. */
+/** Returns `deploy.update_config.monitor`. */
 export function monitorMsOf(service: ComposeService): number {
-  const text = valueAt(service, 'deploy.update_config.monitor')
-  if (typeof text !== 'string') return MONITOR_MS
-  return [...text.matchAll(/([\d.]+)([^\d.]+)/g)].reduce(
-    (sum, [, count, unit = '']) => sum + Number(count) * (UNIT_MS[unit] ?? 0),
-    0,
-  )
+  return durationMsAt(service, 'deploy.update_config.monitor') ?? MONITOR_MS
 }
 
 /** What is known of a container after a deploy. */

@@ -130,6 +130,19 @@ export function valueAt(value: unknown, path: string): unknown {
   return path.split('.').reduce(inner, value)
 }
 
+/** The units of a duration in Go, in which Compose prints it. */
+const UNIT_MS: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1000, ms: 1 }
+
+/** Returns the duration at a dotted path. Units below a millisecond count as nothing. */
+export function durationMsAt(value: unknown, path: string): number | undefined {
+  const text = valueAt(value, path)
+  if (typeof text !== 'string') return undefined
+  return [...text.matchAll(/([\d.]+)([^\d.]+)/g)].reduce(
+    (sum, [, count, unit = '']) => sum + Number(count) * (UNIT_MS[unit] ?? 0),
+    0,
+  )
+}
+
 /** Deduplicates findings, and sorts them by file and line. */
 export function inReadingOrder(findings: readonly Finding[]): Finding[] {
   return [...new Map(findings.map((one) => [findingLine(one), one])).values()].sort((one, other) =>

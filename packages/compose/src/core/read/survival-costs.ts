@@ -12,7 +12,7 @@ interface SurvivalWords {
 export const SURVIVAL_COSTS: Readonly<Record<Survival, SurvivalWords>> = {
   memory: {
     outcome: 'continues on a standby with its memory and open connections',
-    traffic: 'all changes of memory and disk; an idle nginx sends 12 kB/s',
+    traffic: 'all changes of memory and disk, also while it is idle; ps shows how much',
     waiting: 'typically 20 ms more for each response; about 1 s for a failover',
   },
   disk: {
