@@ -14,6 +14,7 @@ import {
 } from '../../packages/images/src/index.ts'
 import { makeCountingSystem } from '../../test-support/counting-system.ts'
 import { root, runTool } from '../../test-support/system.ts'
+import { writeAvxGuest } from '../apps/avx/avx-guest.ts'
 import type { Plan } from './systems.ts'
 
 const PROGRAMS = join(import.meta.dirname, 'programs')
@@ -44,6 +45,7 @@ export async function makePayload(plan: Plan, directory: string): Promise<string
   await compilePageReporter(files)
   writeMappedDisk(join(files, 'mapped-disk'))
   makeDisk('block-server', directory)
+  if (plan.parts.includes('avx')) await writeAvxGuest(join(files, 'avx-user'))
   if (plan.parts.includes('vendors')) makeDisk('cpu-reporter', directory)
   if (plan.parts.includes('notifiers')) await makeGuest('disk-reader', directory)
   for (const firmware of plan.parts.includes('loader') ? (['bios', 'uefi'] as const) : []) {

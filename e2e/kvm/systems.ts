@@ -38,6 +38,7 @@ export type SystemName = keyof typeof SYSTEMS
 /**
  * What can be tried on a system:
  * - `start`: as root a guest boots under KVM, with the right tiers and count of faults
+ * - `avx`: a guest has the instructions that it is given, and keeps its AVX registers in a move
  * - `free-pages`: memory stays equal while a guest returns free pages, with each tier
  * - `offload`: the kernel splits the TCP segments that a virtual IP has joined
  * - `notifiers`: the calls to KVM in one checkpoint, and saved states of earlier releases
@@ -49,6 +50,7 @@ export type SystemName = keyof typeof SYSTEMS
  */
 export const PARTS = [
   'start',
+  'avx',
   'free-pages',
   'offload',
   'notifiers',

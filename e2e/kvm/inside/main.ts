@@ -16,6 +16,7 @@ const system: System = SYSTEMS[plan.system]
 
 const PARTS: Readonly<Record<Part, () => Promise<unknown>>> = {
   start: () => tryStart(system, PAGE_TOUCHER),
+  avx: async () => (await import('./avx.ts')).tryAvx(),
   'free-pages': async () => (await import('./free-pages.ts')).tryFreePages(system),
   offload: async () => (await import('./offload.ts')).tryOffload(),
   notifiers: async () => (await import('./notifiers.ts')).tryNotifiers(),

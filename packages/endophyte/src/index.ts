@@ -71,6 +71,7 @@ export {
   withGicVersions,
   withOwnCpu,
 } from './core/host-abilities.ts'
+export { ENABLES_AVX } from './core/cpu-features.ts'
 export { type ArmGuest, type ArmTraits, gicVersionsFor, whyCannotLoad } from './core/arm-hosts.ts'
 export type { UnprotectedPolicy } from './core/protection.ts'
 export { hostsThatCanEnd } from './core/succession.ts'

@@ -1,13 +1,18 @@
 /**
- * The x86-64 features that guests get under KVM, by QEMU's names. All of them can migrate, and
- * QEMU raises the CPUID level for them by itself. A QEMU that does not know a name does not report
- * it, so its host does not offer it.
+ * The x86-64 features that guests get, by QEMU's names. All of them can migrate. A QEMU that does
+ * not know a name does not report it, so its host does not offer it.
  */
 
-/** AVX, for databases, and the rest of x86-64-v3, which programs ask for. */
-const INSTRUCTIONS = [
+/**
+ * Linux turns XSAVE and AVX off below CPUID level 13. QEMU raises the level for this feature, but
+ * not for `xsave` or `avx`. Of the CPUs with AVX, only AMD's Bulldozer and Piledriver lack it.
+ */
+export const ENABLES_AVX = 'xsaveopt'
+
+/** AVX, for databases, and the rest of x86-64-v3. QEMU emulates them all since version 7.2. */
+export const INSTRUCTIONS: readonly string[] = [
   ...['xsave', 'avx', 'f16c', 'fma', 'movbe', 'abm', 'bmi1', 'bmi2', 'avx2'],
-  ...['aes', 'pclmulqdq'],
+  ...['aes', 'pclmulqdq', ENABLES_AVX],
 ]
 
 /** Without PCID, a kernel that isolates its page tables flushes the TLB in each system call. */
@@ -36,6 +41,7 @@ const LIKE_AMD = ['AuthenticAMD', 'HygonGenuine']
 
 /** Maps a feature to its prerequisite, without which QEMU refuses it or guests cannot use it. */
 const PREREQUISITES: Readonly<Record<string, string>> = {
+  [ENABLES_AVX]: 'xsave',
   invpcid: 'pcid',
   stibp: 'spec-ctrl',
   ssbd: 'spec-ctrl',

@@ -3,7 +3,7 @@
  * booted needs the same machine type and the same CPU wherever it continues.
  */
 import { type ArmTraits, gicVersionsFor } from './arm-hosts.ts'
-import { offeredFeatures } from './cpu-features.ts'
+import { INSTRUCTIONS, offeredFeatures } from './cpu-features.ts'
 import type { GuestHardware, QemuAccelerator, QemuArchitecture } from './qemu-command.ts'
 import { machineTypeOf, QEMU_VERSION_MIN } from './qemu-probe.ts'
 
@@ -67,12 +67,12 @@ const X86_MODEL = 'Nehalem-v1'
 /**
  * Returns the emulated platform, which is the same on every host. The CPU claims to be from AMD,
  * because kernels enable mitigations for Intel CPUs that make each emulated system call a third
- * slower. It has AVX, which costs nothing until a program uses it.
+ * slower.
  */
 export function emulatedPlatform(architecture: QemuArchitecture): GuestPlatform {
   const processor =
     architecture === 'x86_64'
-      ? { cpuModel: X86_MODEL, cpuMaker: 'AuthenticAMD', cpuFeatures: ['xsave', 'avx'] }
+      ? { cpuModel: X86_MODEL, cpuMaker: 'AuthenticAMD', cpuFeatures: INSTRUCTIONS }
       : { cpuModel: 'cortex-a72' }
   return { accelerator: 'tcg', hardware: { ...machineOf(architecture), ...processor } }
 }

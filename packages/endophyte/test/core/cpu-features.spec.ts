@@ -39,5 +39,5 @@ it('a guest gets no feature that any host lacks, such as a host on an older rele
 
 it('a description of a CPU with many features stays short', () => {
   const platform = acceleratedPlatform('x86_64', [{ maker: 'GenuineIntel', features: intel }])
-  expect(describePlatform(platform)).toMatch(/ aes, pclmulqdq and 26 more,$/)
+  expect(describePlatform(platform)).toMatch(/ aes, pclmulqdq and 27 more,$/)
 })

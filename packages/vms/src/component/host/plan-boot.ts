@@ -19,6 +19,7 @@ export async function planBoot(vms: VmManager, vm: VmDefinition): Promise<Partia
     cpus,
     before: { accelerator, hardware },
     namesGic: hardware.gicVersion !== undefined,
+    enablesAvx: vms.mayEnableAvx,
   }
   const known = await vms.placement.hosts(vm)
   // Normally the remaining hosts replace lost ones. If none is left, other nodes can boot the VM if

@@ -17,6 +17,7 @@ import { type HostCandidate, planVmHosts, type VmHostsPlan } from '../../core/pl
 import type { DelayReport } from '../../core/delay-watch.ts'
 import type { VmDefinition } from '../definition.ts'
 import type { FileReport } from '../health/file-reports.ts'
+import { withAvxOf, withoutAvx } from './guest-avx.ts'
 
 /** A candidate host with the capabilities that it advertises. */
 export interface KnownHost extends HostCandidate {
@@ -170,6 +171,8 @@ export interface PlatformRequest extends Pick<GuestNeeds, 'cpus'> {
   readonly before?: GuestPlatform
   /** Its definition may name the GIC version, which earlier nodes cannot read. @default false */
   readonly namesGic?: boolean
+  /** Its definition may enable AVX under KVM, which earlier hosts do not offer. @default false */
+  readonly enablesAvx?: boolean
 }
 
 /**
@@ -180,15 +183,16 @@ export interface PlatformRequest extends Pick<GuestNeeds, 'cpus'> {
  */
 export function planPlatform(
   hosts: readonly KnownHost[],
-  { architecture, accelerator, cpus, before, namesGic }: PlatformRequest,
+  { architecture, accelerator, cpus, before: last, namesGic, enablesAvx }: PlatformRequest,
   plan: Omit<VmHostsPlan, 'candidates'>,
 ): PlatformPlan | undefined {
   const abilities = hosts.flatMap((host) => host.abilities ?? [])
-  const fresh = platformsOn(architecture, abilities).flatMap((platform) =>
-    namesGic ? withGicVersions(platform, abilities, cpus) : platform,
-  )
+  const fresh = platformsOn(architecture, abilities)
+    .map((platform) => (enablesAvx ? platform : withoutAvx(platform)))
+    .flatMap((platform) => (namesGic ? withGicVersions(platform, abilities, cpus) : platform))
   // A host that is unreachable may be the reason for emulation.
   const areAllKnown = plan.hosts.every((host) => hosts.some(({ node }) => node === host))
+  const before = last && areAllKnown ? withAvxOf(fresh, last) : last
   const isFree = (plan.survive ?? 'memory') !== 'memory' && areAllKnown
   const faster = isFree && before?.accelerator === 'tcg' ? fresh.filter(isAccelerated) : []
   const platforms = [...faster, ...(before ? [before] : []), ...fresh]
@@ -254,7 +258,8 @@ export function sharedPlatform(
   const told = all.filter((one) => one !== undefined)
   const [first] = told
   if (first === undefined || told.length < all.length) return undefined
-  return platformsOn(first.architecture, told).find((platform) => {
+  const platforms = platformsOn(first.architecture, told).map(withoutAvx)
+  return platforms.find((platform) => {
     const isFit = (abilities: HostAbilities): boolean => whyUnfit(abilities, platform) === undefined
     return platform.accelerator === accelerator && told.every(isFit)
   })
