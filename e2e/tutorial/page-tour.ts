@@ -111,6 +111,7 @@ async function openService(browser: Browser): Promise<void> {
   await browser.see('/busybox')
   await page.locator('dl > div', { hasText: /^Disk\d+% of/ }).waitFor()
   await page.locator('dl > div', { hasText: /^Memory\d+% of/ }).waitFor()
+  await page.locator('figcaption', { hasText: /^Traffic to standbys [1-9]/ }).waitFor()
   await browser.check('service')
   await browser.press('Compose file')
   await browser.see('stop_signal: SIGKILL')
