@@ -1,6 +1,7 @@
 /** Derives the model that the guest runs, and the digests that detect changes to it. */
 import { composeNameOf } from './compose-name.ts'
 import { isWithin, type TakenFile } from './file-merge.ts'
+import { withoutGuestSettings } from './kernel-settings.ts'
 import {
   type ComposeModel,
   type ComposeService,
@@ -93,7 +94,7 @@ export function guestModel(
   const builds: Record<string, string> = {}
   const files = taken.toSorted((a, b) => (a.path < b.path ? -1 : 1))
   for (const [name, given] of Object.entries(source.model.services)) {
-    const service = withBoundedLogs(given)
+    const service = withoutGuestSettings(withBoundedLogs(given))
     const variablesOf = (value: object): unknown =>
       Object.entries(source.environment).filter(([key]) => JSON.stringify(value).includes(key))
     const ties = tiesOf(service).filter(

@@ -10,6 +10,12 @@ export const OWN_FOLDER = '/srv/mycelium'
  */
 export const TURN_FOLDER = '/run/mycelium-turn'
 
+/**
+ * The script in `OWN_FOLDER` that sets the guest's kernel. The guest runs it before the engine. The
+ * boot script runs it again, for the modules that the engine has loaded, and for older guests.
+ */
+export const SETTINGS_FILE = 'sysctls'
+
 /** Where a job that configures the engine sees the guest's own /etc and /run. */
 export const GUEST_ROOT = '/guest'
 
@@ -115,6 +121,7 @@ export function bootScript(roster: Roster): string {
       })
     : `${stop}\n${wanted.length === 0 ? '' : compose(...UP, ...only)}`
   return `#${JSON.stringify(roster)}
+[ ! -e ${OWN_FOLDER}/${SETTINGS_FILE} ] || sh ${OWN_FOLDER}/${SETTINGS_FILE}
 ${roster.hasVlans ? `${quoted(...ACCEPT_VLANS)}\n` : ''}set -e
 mkdir -p ${TURN_FOLDER}
 trap 'rm -f ${TURN_FOLDER}/boot' EXIT

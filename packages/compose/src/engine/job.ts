@@ -33,11 +33,11 @@ interface Outcome {
  * or given up, so there is one writer and no lock to go stale. An abandoned job ends after its
  * current command. A `configures` job may also change the engine's files and signal it. What
  * a `mounts` job mounts in the directory of shares stays mounted in the guest. A `layers` job sees
- * the layers of images and containers.
+ * the layers of images and containers. A `tunes` job may change the settings of the guest's kernel.
  */
 export async function withJob<T>(
   api: EngineApi,
-  kind: 'reads' | 'writes' | 'configures' | 'mounts' | 'layers',
+  kind: 'reads' | 'writes' | 'configures' | 'mounts' | 'layers' | 'tunes',
   work: (job: Job) => Promise<T>,
 ): Promise<T> {
   if (kind === 'writes') await removeContainer(api, WRITER)
@@ -58,6 +58,7 @@ export async function withJob<T>(
         ],
         ...(kind === 'configures' && { PidMode: 'host' }),
         ...(kind === 'mounts' && { CapAdd: ['SYS_ADMIN'] }),
+        ...(kind === 'tunes' && { IpcMode: 'host', ReadonlyPaths: [] }),
         NetworkMode: 'host',
         // The job has the engine's socket anyway, and compiling the filter slows its start.
         SecurityOpt: ['seccomp=unconfined'],

@@ -13,6 +13,7 @@ import {
   bootScript,
   composeScript,
   rosterOf,
+  SETTINGS_FILE,
   TURN_FOLDER,
 } from '../core/guest-scripts.ts'
 import { PROXY_SERVICE } from '../core/https/proxy-backends.ts'
@@ -29,6 +30,7 @@ import { adoptFolder, placeFiles, surveyFiles } from './guest-files.ts'
 import { dockerConfig, findImage } from './images.ts'
 import type { Job } from './job.ts'
 import { keepFiles } from './kept-files.ts'
+import { applyKernelSettings } from './kernel-settings.ts'
 import { assignSubnets, networkLines } from './networks.ts'
 import type { Notes } from './notes.ts'
 import { namedImages } from './old-images.ts'
@@ -147,10 +149,11 @@ export async function bringUp(job: Job, rollout: Rollout, notes: Notes): Promise
   const shareKeys = mounts.map(({ key }) => key)
   const built = { ...notes, builds, definitions, shareKeys, images: wantedImages(source) }
   await job.draft('notes', JSON.stringify(built))
+  await applyKernelSettings(job, source)
   const roster = rosterOf(model)
   if (roster.hasVlans) await job.run(...ACCEPT_VLANS)
   await job.draft('boot', bootScript({ ...roster, stopped: deferred.services }))
-  await job.run('commit', 'notes', ...shareDrafts, 'boot', 'compose')
+  await job.run('commit', 'notes', ...shareDrafts, SETTINGS_FILE, 'boot', 'compose')
   await job.run('touch', `${TURN_FOLDER}/applied`)
   await subnets.removeMisplaced()
   await replaceStale(job, definitions, reporting, () =>

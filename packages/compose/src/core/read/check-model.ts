@@ -4,6 +4,7 @@
 import { SERIAL_PATH } from '../../constants.ts'
 import { asksForRollback } from '../failure-action.ts'
 import { asksToStartFirst } from '../https/start-first.ts'
+import { guestSettingsOf } from '../kernel-settings.ts'
 import { HOST_MODE_OFFER } from '../lan-device.ts'
 import type { ComposeModel, ComposeService } from '../project-source.ts'
 import { devicesOf } from '../serial/devices.ts'
@@ -81,6 +82,7 @@ export function checkModel(
       )
     }
   }
+  checkKernelSettings(model, at)
   for (const kind of ['volume', 'network', 'secret', 'config'] as const) {
     for (const [name, { external, driver }] of Object.entries(model[`${kind}s`] ?? {})) {
       if (external && kind === 'volume') {
@@ -98,6 +100,24 @@ export function checkModel(
         at([`${kind}s`, name, 'driver']).refuse(
           `the ${kind} ${name} cannot have the driver ${driver} in a guest. ` +
             `To do: ${DRIVER_REMEDIES[kind]}`,
+        )
+      }
+    }
+  }
+}
+
+function checkKernelSettings({ services }: ComposeModel, at: RemarksAt): void {
+  const earlier = new Map<string, { readonly service: string; readonly value: string }>()
+  for (const [service, definition] of Object.entries(services)) {
+    for (const [name, value] of guestSettingsOf(definition)) {
+      const remarks = at(['services', service, 'sysctls'], name)
+      const other = earlier.get(name)
+      earlier.set(name, { service, value })
+      if (other === undefined) remarks.warn(`sysctls: ${name} is set for the whole guest`)
+      else if (other.value !== value) {
+        remarks.refuse(
+          `sysctls: ${name} applies to the whole guest, and ${other.service} gives it another ` +
+            'value. To do: give it once',
         )
       }
     }
