@@ -4,6 +4,7 @@
 set -u
 . /etc/guest/disks.sh
 . /etc/guest/engine.sh
+. /etc/guest/host.sh
 . /etc/guest/memory.sh
 . /etc/guest/volumes.sh
 
@@ -40,18 +41,10 @@ prepare_system() {
   mount -t tmpfs -o mode=755 tmpfs /run
   mount -t cgroup2 cgroup2 /sys/fs/cgroup
   mount --make-rshared /
-  # Redis and Elasticsearch need these host settings, and users cannot log in to set them.
-  echo 1 > /proc/sys/vm/overcommit_memory
-  echo 1048576 > /proc/sys/vm/max_map_count
   # Each lone packet costs a checkpoint, so ARP checks an old entry along with its next use.
   echo 0 > /proc/sys/net/ipv4/neigh/eth0/delay_first_probe_time
   # When memory runs out, containers go first.
   echo -500 > /proc/self/oom_score_adj
-  ulimit -n 524288
-  # What Compose files bind from their host. Opening a device loads its module.
-  mkdir -p /dev/net
-  [ -c /dev/net/tun ] || mknod -m 666 /dev/net/tun c 10 200
-  [ -c /dev/fuse ] || mknod -m 666 /dev/fuse c 10 229
   echo 'PRETTY_NAME="Debian 13 in Mycelium"' > /etc/os-release
   touch /etc/resolv.conf
   mkdir -p /var/log
@@ -66,7 +59,8 @@ fix_addresses() {
     printf '#!/bin/sh\nexec linux64 -R /usr/sbin/%s "$@"\n' $name > /run/bin/$name
     chmod +x /run/bin/$name
   done
-  echo /run/bin/modprobe > /proc/sys/kernel/modprobe
+  # The kernel runs /sbin/modprobe. That name must stay, since programs in containers run it too.
+  rm /sbin && mkdir /sbin && ln -s /run/bin/modprobe /sbin
   PATH=/run/bin:$PATH
 }
 
@@ -101,6 +95,9 @@ wait_for_power_button() {
 prepare_system
 fix_addresses
 map_system
+raise_limits
+add_devices
+add_file_systems
 report_free_pages
 # A power button press during startup is handled once the disks are mounted.
 (wait_for_power_button || { say 'has no power button' && sleep 3650d; }) &
@@ -116,6 +113,8 @@ watch_memory
 mkdir /run/serial
 /etc/guest/serial serve /run/serial &
 if [ -e /sys/class/net/eth1 ]; then close_lan_card; else stand_in_for_lan_card; fi
+load_older_iptables
+apply_project_settings
 start_engine
 start_project &
 project=$!
