@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from './system.ts'
 
-/** The packages of each set, keyed by one program of each. A set is named after its npm script. */
+/** The packages of each set, keyed by one program of each. */
 export const CONDA_PACKAGES = {
   // Kubernetes stays below 1.35, whose kubelet refuses cgroup v1 by default.
   'stock-programs': {
@@ -19,6 +19,7 @@ export const CONDA_PACKAGES = {
     garage: 'garage=2.2.0',
     restic: 'restic=0.18.1',
   },
+  'app-programs': { gitea: 'gitea=1.25.5', mongod: 'mongodb=8.0.23' },
 } as const
 
 export type CondaSet = keyof typeof CONDA_PACKAGES

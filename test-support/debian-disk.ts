@@ -11,10 +11,10 @@ const PACKAGES = [
 ].join()
 const SCRIPT = join(import.meta.dirname, 'debian-disk.sh')
 
-/** Returns a directory in `cache` with a minimal Debian 12 and these packages. It needs root. */
-export function installDebian(cache: string, packages: string): string {
-  return cached(join(cache, 'debian'), packages, (folder) => {
-    runTool('unshare', ['--mount', 'sh', 'test-support/debian-root.sh', folder, packages])
+/** Returns a directory in `cache` with a minimal Debian and these packages. It needs root. */
+export function installDebian(cache: string, packages: string, suite = 'bookworm'): string {
+  return cached(join(cache, suite), packages, (folder) => {
+    runTool('unshare', ['--mount', 'sh', 'test-support/debian-root.sh', folder, packages, suite])
   })
 }
 

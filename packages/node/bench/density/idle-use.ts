@@ -1,7 +1,15 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { DrillLan, DrillNode } from '@mycelium/drills/testing'
 import { kilobytesOf, pidsOf, rateOf } from '../lan/kit.ts'
-import { guestBytesOf, memoryOf, parentOf, processorMsOf, unlessGone } from '../lan/process-use.ts'
+import {
+  anonymousBytesOf,
+  guestBytesOf,
+  memoryOf,
+  parentOf,
+  processorMsOf,
+  unlessGone,
+  writtenBytesOf,
+} from '../lan/process-use.ts'
 
 const BLOCKS = 3
 /** The part of a wait, at its end, in which the rates are measured. */
@@ -18,9 +26,9 @@ interface Host {
   readonly qemu: number
 }
 
-/** The bytes that all hosts of one role use, on both machines. */
+/** The bytes that all hosts of one role use, on both machines. `anonymous` is a part of `host`. */
 export type HostBytes = Readonly<
-  Record<'guest' | 'qemu' | 'host' | 'translated' | 'system', number>
+  Record<'guest' | 'qemu' | 'host' | 'anonymous' | 'translated' | 'system', number>
 >
 
 /** What both machines use while all their projects are idle. A rate has a value for each block. */
@@ -32,6 +40,8 @@ export interface IdleUse {
   readonly daemonBytes: ReadonlyMap<DrillNode, number>
   /** The kB/s that a machine sends and receives, as the mean of both. */
   readonly traffic: readonly number[]
+  /** The kB/s that the hosts of a role write to their disks. */
+  readonly written: Readonly<Record<Role, readonly number[]>>
   /** The CPU time in ms/s of the host processes with their guards, of QEMU, and of the daemons. */
   readonly processor: Readonly<Record<'host' | 'qemu' | 'daemon', readonly number[]>>
 }
@@ -48,11 +58,15 @@ export async function measureIdle(
   const hosts = await hostsOf(lan, names)
   const daemons = lan.nodes.flatMap(({ pid }) => pid ?? [])
   const guards = hosts.map(({ qemu }) => parentOf(qemu))
+  const hostsAs = (role: Role): readonly Host[] => hosts.filter((one) => one.role === role)
+  const writtenAs = (role: Role): number =>
+    sumOf(hostsAs(role), ({ host, qemu }) => writtenBytesOf(host) + writtenBytesOf(qemu)) / 1e3
   const counts = [
     () => sumOf(lan.nodes, kilobytesOf) / lan.nodes.length,
     () => sumOf([...hosts.map(({ host }) => host), ...guards], processorMsOf),
     () => sumOf(hosts, ({ qemu }) => processorMsOf(qemu)),
     () => sumOf(daemons, processorMsOf),
+    ...ROLES.map((role) => () => writtenAs(role)),
   ]
   await delay(waitMs * (1 - MEASURED_PART))
   const blocks: number[][] = []
@@ -61,15 +75,15 @@ export async function measureIdle(
     await delay((waitMs * MEASURED_PART) / BLOCKS)
     blocks.push(rates.map((rate) => rate()))
   }
-  const [traffic = [], host = [], qemu = [], daemon = []] = counts.map((_, index) =>
-    blocks.map((rates) => rates[index] ?? Number.NaN),
+  const [traffic = [], host = [], qemu = [], daemon = [], active = [], standby = []] = counts.map(
+    (_, index) => blocks.map((rates) => rates[index] ?? Number.NaN),
   )
-  const hostsAs = (role: Role): readonly Host[] => hosts.filter((one) => one.role === role)
   return {
     bytes: { active: bytesOf(hostsAs('active')), standby: bytesOf(hostsAs('standby')) },
     activeMachineCount: new Set(hostsAs('active').map(({ node }) => node)).size,
     daemonBytes: new Map(lan.nodes.map((node) => [node, bytesBeside(hosts, node)])),
     traffic,
+    written: { active, standby },
     processor: { host, qemu, daemon },
   }
 }
@@ -93,6 +107,7 @@ function bytesOf(hosts: readonly Host[]): HostBytes {
     guest: sumOf(hosts, ({ host }) => guestBytesOf(host)),
     qemu: sumOf(emulators, ({ all, translated, system }) => all - translated - system),
     host: sumOf(hosts, ({ host }) => memoryOf(host).all),
+    anonymous: sumOf(hosts, ({ host }) => anonymousBytesOf(host)),
     system: sumOf(emulators, ({ system }) => system),
     translated: sumOf(emulators, ({ translated }) => translated),
   }

@@ -42,6 +42,15 @@ export function processorMsOf(pid: number): number {
   return nanoseconds.reduce((sum: number, one = 0) => sum + one, 0) / 1e6
 }
 
+/** Returns the bytes that a process has caused to be written to a disk (proc_pid_io(5)). */
+export function writtenBytesOf(pid: number): number {
+  return Number(/^write_bytes: (\d+)$/m.exec(readFileSync(`/proc/${pid}/io`, 'latin1'))?.[1])
+}
+
+export function anonymousBytesOf(pid: number): number {
+  return kibibytesIn(readFileSync(`/proc/${pid}/status`, 'latin1'), 'RssAnon') * 1_024
+}
+
 export function parentOf(pid: number): number {
   return Number(/^PPid:\s+(\d+)$/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1])
 }

@@ -1,0 +1,63 @@
+/**
+ * Measures what real applications cost two machines in namespaces while they are idle. Each stack
+ * is deployed alone with default options, used briefly, and left alone. The baseline is an idle
+ * nginx. It needs root, and `node scripts/ci/install.ts app-programs`.
+ *
+ * `BENCH_SECONDS` is the wait before each measurement, and `BENCH_STACKS` lists the stacks.
+ */
+import type { DrillLan } from '@mycelium/drills/testing'
+import { benchNumber } from '@mycelium/test-support/bench-settings'
+import { median } from '@mycelium/test-support/statistics'
+import { deployStack, type StackName, STACKS } from './apps/stacks.ts'
+import { useStack } from './apps/use-stack.ts'
+import { type IdleUse, measureIdle, ROLES } from './density/idle-use.ts'
+import { figure, type LanFiles, onLan } from './lan/kit.ts'
+import { FileServer } from './load/file-server.ts'
+
+const MIB = 2 ** 20
+const WAIT_MS = benchNumber('SECONDS', 300) * 1_000
+const NAMES = (Object.keys(STACKS) as StackName[]).filter(
+  (name) => process.env['BENCH_STACKS']?.includes(name) ?? true,
+)
+/** Converts kB/s to GB a day. */
+const DAILY = 86_400 / 1e6
+
+/** Returns the unit and the samples of each cost. The traffic of the daemons is subtracted. */
+function costsOf(use: IdleUse, empty: IdleUse): Map<string, readonly [string, readonly number[]]> {
+  const { bytes, written, processor, traffic } = use
+  const costs = new Map<string, readonly [string, readonly number[]]>()
+  for (const role of ROLES) {
+    const { guest, qemu, host } = bytes[role]
+    costs.set(`memory, ${role}`, ['MiB', [(guest + qemu + host) / MIB]])
+    costs.set(`disk writes, ${role}`, ['GB/day', written[role].map((rate) => rate * DAILY)])
+  }
+  return costs
+    .set('anonymous memory of the active host process', ['MiB', [bytes.active.anonymous / MIB]])
+    .set('traffic', ['kB/s', traffic.map((rate) => rate - median(empty.traffic))])
+    .set('CPU time of the host processes', ['ms/s', processor.host])
+    .set('CPU time of QEMU', ['ms/s', processor.qemu])
+}
+
+async function measure(lan: DrillLan, { folder }: LanFiles): Promise<object[]> {
+  const [at] = lan.nodes
+  const empty = await measureIdle(lan, [], WAIT_MS / 10)
+  const measureAndRemove = async (name: string) => {
+    const costs = costsOf(await measureIdle(lan, [name], WAIT_MS), empty)
+    await at.type(['rm', name, '--yes'])
+    return costs
+  }
+  await FileServer.deploy({ lan, folder, name: 'nginx', survive: 'memory' })
+  const nginx = await measureAndRemove('nginx')
+  const figures: object[] = []
+  for (const name of NAMES) {
+    await deployStack(at, name, folder)
+    console.error(`${name}: ${await useStack(lan, name)}`)
+    for (const [what, [unit, samples]] of await measureAndRemove(name))
+      figures.push(figure(`${name}: ${what}`, unit, samples, 'nginx', nginx.get(what)![1]))
+  }
+  return figures
+}
+
+export async function bench(): Promise<readonly object[]> {
+  return await onLan(measure)
+}
