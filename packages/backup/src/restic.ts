@@ -78,7 +78,8 @@ async function locate(
   return { env: { ...env, RCLONE_WEBDAV_USER: login.user, RCLONE_WEBDAV_PASS: output.trim() } }
 }
 
-async function findProgram(name: string): Promise<string | undefined> {
+/** Returns the path of a program, if it is installed. */
+export async function findProgram(name: string): Promise<string | undefined> {
   for (const folder of (process.env['PATH'] ?? '').split(delimiter).filter(isAbsolute)) {
     const path = join(folder, name)
     const isUsable = await access(path, constants.X_OK).then(

@@ -13,7 +13,7 @@ import { STATE_SERVICE } from '@mycelium/component'
 import type { SignedRecordStoreDeps } from '@mycelium/component/records'
 import type { TestNode } from '@mycelium/component/testing'
 import { openFileStore } from '@mycelium/places'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { NETWORK_KEY } from '../../src/component/constants.ts'
 import { BackupStore } from '../../src/component/store.ts'
 import { BLOB_BYTES } from '../../src/constants.ts'
@@ -25,6 +25,13 @@ import { noise, passphrase } from '../backup-kit.ts'
 import { newFolder } from '../folders.ts'
 import { flipBit } from '../test-repository.ts'
 import { contentOf, openBackups, problemsOf } from './backups-kit.ts'
+
+it('warns at once if restic is not installed', async () => {
+  const { setUp } = await openBackups()
+  vi.stubEnv('PATH', newFolder())
+  onTestFinished(() => void vi.unstubAllEnvs())
+  expect(await setUp()).toContain('restic is not installed on this machine')
+})
 
 it('backs up at once and at night, goes on after a failure, and tests the result', async () => {
   const { one, time, workload, say, setUp, overview } = await openBackups()

@@ -32,6 +32,8 @@ export interface ServiceReport {
   readonly slowed?: string | undefined
   /** True if clients that it used to serve get no answer. Its start then soon causes an alert. */
   readonly isSilent?: boolean | undefined
+  /** True while its first deploy is under way, and nothing has failed. That is no warning. */
+  readonly isDeploying?: boolean | undefined
   /** The codes of the findings that can cause this state, whose alert then covers it. */
   readonly dependsOn?: readonly string[] | undefined
   /** False if it is itself a machine, for which nothing can take over. The verdict says so. */

@@ -1,6 +1,7 @@
 import { renderTable } from '@mycelium/component/cli'
 import { costLines } from '@mycelium/vms/core'
 import { restartsText } from '../core/restarts.ts'
+import { isLateNote } from '../core/troubles.ts'
 import { sizeText, usageText } from '../core/usage.ts'
 import type { ProjectView } from './commands.ts'
 import { originLine } from './git/describe.ts'
@@ -51,9 +52,10 @@ function serviceCells(service: ProjectView['services'][number]): string[] {
   ]
 }
 
-/** Formats a deployed project. For a new one that can fail over, it suggests the drill. */
+/** Formats a deployed project. It suggests the drill if a new one answers and is protected. */
 export function deployedLines(project: ProjectView, isNew: boolean): string[] {
-  const isTestable = isNew && project.vm?.isProtected === true
+  const answers = project.state === 'running' && !project.notes.some(isLateNote)
+  const isTestable = isNew && answers && project.vm?.isProtected === true
   const next = `next: mycelium drill failover ${project.name}  # test that it survives a failure`
   return [...projectLines(project), ...(isTestable ? [next] : [])]
 }

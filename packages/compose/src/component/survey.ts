@@ -9,7 +9,13 @@ import { findGuest } from './guest.ts'
 import { offeredHealth, offeredUnanswered } from './health-offers.ts'
 import { siteOf } from './https/sites.ts'
 import type { ProjectRecord } from './store.ts'
-import { findTroubles, isInFirstDeploy, mayGoBack } from './troubles.ts'
+import {
+  BEING_CREATED,
+  findTroubles,
+  isBeingCreated,
+  isInFirstDeploy,
+  mayGoBack,
+} from './troubles.ts'
 
 /** The troubles that the failure of a machine can cause. */
 const OF_MACHINES: readonly Trouble['kind'][] = ['unstarted', 'unheld', 'silent']
@@ -38,10 +44,13 @@ async function surveyProject(
   const status = statusOf(context, record, vm, troubles)
   const { silent, unheld, late } = offeredUnanswered(context.directory, name)
   const isSilent = [...silent, ...unheld, ...late].length > 0
+  const isOnItsWay = status.state === 'starting' || status.state === 'unprotected'
+  const isDeploying = isOnItsWay && (await isBeingCreated(context, record, options))
   return {
     ...{ kind: 'project', name, node: vm?.node, details: `mycelium ps ${name}` },
     standbys: vm?.protectedBy ?? [],
     ...status,
+    ...(isDeploying && { state: 'starting', message: BEING_CREATED, isDeploying }),
     ...(status.state === 'starting' && isSilent && { isSilent }),
     ...(status.state !== 'stopped' && besidesState(troubles)),
   }
@@ -82,8 +91,9 @@ function statusOf(
   }
   if (record.underway?.kind === 'publish' || record.underway?.kind === 'rollback')
     return report('starting', 'its ports and names are not published yet')
+  // No health is published during a boot, or just after the machine that watched it has failed.
   if (state === 'starting')
-    return report(state, conditions ? 'its services are not ready' : 'its engine does not answer')
+    return report(state, `its services ${conditions ? 'are not ready' : 'have not reported yet'}`)
   const late = troubles.filter((one) => one.state === 'starting')
   if (late.length > 0) return report('starting', messageOf(late))
   if (ofGuest === 'unprotected') return report(ofGuest, vm.message)

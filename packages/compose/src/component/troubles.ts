@@ -44,6 +44,19 @@ export function isInFirstDeploy({ stage, underway, pending, previous }: ProjectR
   return isDeploying && (pending ?? previous) === undefined
 }
 
+/** What `ps` and the verdict say if {@link isBeingCreated}. */
+export const BEING_CREATED = 'its first deploy is under way'
+
+/** True while a command or the network works on a project's first deploy. */
+export async function isBeingCreated(
+  context: Context,
+  record: ProjectRecord,
+  options: AbortOptions,
+): Promise<boolean> {
+  const isBegun = isInFirstDeploy(record) && record.underway?.kind === 'deploy'
+  return isBegun && (await isBeingChanged(context, record.name, options))
+}
+
 interface Known {
   readonly record: ProjectRecord
   readonly vm: Vm | undefined

@@ -22,6 +22,11 @@ export function lanPortsOf(ports: readonly ProjectPort[], hasRange: boolean): st
   )
 }
 
+/** Formats the numbers that clients use, merging adjacent ones into ranges. */
+export function publishedPortsOf(ports: readonly ProjectPort[]): string[] {
+  return lanPortsOf(ports, true).map((text) => text.replace(/:[\d-]+\//, '/'))
+}
+
 /** Formats ports as a Compose file or `run -p` gives them, with the port in the container. */
 export function typedPortsOf({ ports, model }: Pick<ProjectSource, 'ports' | 'model'>): string[] {
   return inRanges(ports.map((one) => ({ ...one, target: targetOf(model, one) })))

@@ -145,7 +145,7 @@ function serviceTroubles(facts: ProjectFacts): Trouble[] {
 function silenceFix(facts: ProjectFacts): string {
   const { name, conditions } = facts
   if (conditions === undefined)
-    return `wait, because its engine is not ready; if that lasts: mycelium vm console ${name}`
+    return `wait, because it is still booting; if that lasts: mycelium vm console ${name}`
   const isStarting = Object.values(conditions).includes('starting') && !facts.hasFailedChange
   return isStarting ? `wait for its start, or see mycelium logs ${name}` : restartOf(facts)
 }

@@ -7,7 +7,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { ROUND_INTERVAL_MS } from '../../src/core/round-times.ts'
 import { type ProjectRecord, ProjectStore } from '../../src/component/store.ts'
 import { PATIENCE_MS } from '../../src/core/client-view.ts'
-import { deployed, name, OTHER, type ProjectsKit, SHOP, useSharedState } from './projects-kit.ts'
+import { deployed, name, OTHER, ProjectsKit, SHOP, useSharedState } from './projects-kit.ts'
 
 useSharedState()
 
@@ -167,6 +167,21 @@ it('the verdict says that a service has run out of memory, and what helps', asyn
   await untilReported(kit, { state: 'degraded', message: saying('web (failed, out of memory)') })
   await untilReported(kit, { message: saying('db (failed)') })
   expect((await reportOf(kit)).message).toContain('To do: unless it leaks, raise its mem_limit')
+})
+
+it('a first deploy is under way for as long as its command runs', async () => {
+  const kit = new ProjectsKit()
+  const [begun, held] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  kit.before['vm.create'] = () => (begun.resolve(), held.promise)
+  const deploying = kit.deploy()
+  await begun.promise
+  const underway = { state: 'starting', message: 'its first deploy is under way' }
+  expect(await reportOf(kit)).toMatchObject({ ...underway, isDeploying: true })
+  expect(await kit.view()).toMatchObject(underway)
+  held.reject(new Error('no room'))
+  await expect(deploying).rejects.toThrow('no room')
+  expect(await reportOf(kit)).not.toHaveProperty('isDeploying')
+  expect((await kit.view()).state).toBe('unfinished')
 })
 
 describe('probes', () => {

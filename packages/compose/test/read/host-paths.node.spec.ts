@@ -80,7 +80,7 @@ it('reads the files of a host path only if the user names it', async () => {
 })
 
 it('refuses the system of a machine, and a path that lacks its variable', async () => {
-  const file = mounting('/:/host:ro', '/run/user/1000/podman.sock:/s', '${DATA}/db:/db')
+  const file = mounting('/:/host', '/run/user/1000/podman.sock:/s', '${DATA}/db:/db')
   await expect(read({ 'compose.yaml': file })).rejects.toThrow(
     /:5: \/ is part of one.*\n.*:6: .* is part of.*\n.*:7: DATA is not set.* would be \/db/,
   )
@@ -96,4 +96,10 @@ it('leaves out habitual system paths, and says what a writable socket does not g
     expect.stringMatching(/:6: .* lacks the files to build kernel modules$/),
     expect.stringMatching(/:7: .*get no published ports, and no memory is planned/),
   ])
+})
+
+it("gives a read-only root directory the guest's own", async () => {
+  const { source, warnings } = await read({ 'compose.yaml': mounting('/:/host:ro,rslave') })
+  expect(source.model.services['web']?.volumes).toMatchObject([{ source: '/', read_only: true }])
+  expect(warnings).toEqual([expect.stringContaining("/ is the guest's own")])
 })

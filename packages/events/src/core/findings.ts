@@ -21,6 +21,9 @@ const CAUSES: Readonly<Record<string, readonly string[]>> = {
   decisions: ['unreachable'],
 }
 
+/** The first words that get a capital. Any other may be a name, whose case must stay. */
+const FIRST_WORD = /^(?:the|these|a|no|nothing|two|another|other|old|members|decisions) /
+
 /** The kinds that only the verdict has. That of a service is named after its state. */
 export const VERDICT_FINDINGS = defineFindings({
   'no-majority': {
@@ -126,6 +129,13 @@ export const VERDICT_FINDINGS = defineFindings({
     message: 'the {kind} {name} is not ready: {why}',
     fix: 'see {details}',
   },
+  /** A command is working on a project's first deploy. */
+  deploying: {
+    scope: 'network',
+    severity: 'advice',
+    message: 'the {kind} {name} is being deployed',
+    fix: 'wait, or see {details}',
+  },
   /** A project's disk is 80 % full. */
   'at-risk': {
     scope: 'network',
@@ -180,14 +190,19 @@ export const VERDICT_FINDINGS = defineFindings({
 
 /**
  * Returns the findings. Dead machines come first, since they cause most of the rest. Then comes the
- * gravest, and among equals, causes come before their effects.
+ * gravest. Among equals, drains come first, then the services that keep clients out or lack
+ * protection, and then causes before their effects.
  */
 export function findingsOf(facts: NetworkFacts): Finding[] {
   if (facts.survey === 'revoked') return surveyFindings(facts)
+  const surveyed = surveyFindings(facts)
+  const isUrgent = ({ key, isExpected }: Finding): boolean =>
+    key.endsWith('#unprotected') || (key.endsWith('#starting') && !isExpected)
   const all = [
     ...facts.machines.filter((one) => !isDead(one)).flatMap(machineFindings),
+    ...surveyed.filter(isUrgent),
     ...facts.warnings.map((warning) => warningFinding(warning, facts.observer)),
-    ...surveyFindings(facts),
+    ...surveyed.filter((one) => !isUrgent(one)),
   ]
   const death = VERDICT_FINDINGS[facts.survey === NO_MAJORITY ? 'needed' : 'unreachable']
   const deathFinding = ({ name, node }: MachineFacts): Finding => inVerdict(death({ name, node }))
@@ -241,8 +256,7 @@ export function warningFinding(warning: StatusWarning, observer: string): Findin
   return {
     key: [name, node, subject].filter((part) => part !== undefined).join('/'),
     severity: isAdvice ? 'advice' : isCritical ? 'critical' : 'warning',
-    // Any other first word may be a name, whose case must stay.
-    message: sentence(message.replace(/^(?:the|a|no|nothing|two|another) /, capitalized)),
+    message: sentence(message.replace(FIRST_WORD, capitalized)),
     fix,
     ...(Object.hasOwn(CAUSES, name) && { dependsOn: CAUSES[name] }),
   }
@@ -277,12 +291,13 @@ function serviceFindings(report: ServiceReport): Finding[] {
     ['slowed', slowed],
   ] as const
   const findingOf = (
-    code: (typeof BAD_STATES)[number] | (typeof besides)[number][0],
+    code: (typeof BAD_STATES)[number] | 'deploying' | (typeof besides)[number][0],
     why: string,
   ): Finding => ({
     ...inVerdict(VERDICT_FINDINGS[code]({ kind, name, why, details })),
     key: `${kind}/${name}#${code}`,
   })
+  if (report.isDeploying) return [findingOf('deploying', message)]
   const ofState = BAD_STATES.filter((one) => one === state).map((bad) => ({
     ...findingOf(bad, message.replace(`${state}: `, '')),
     ...(state === 'starting' && !isSilent && { isExpected: true }),

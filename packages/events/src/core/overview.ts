@@ -89,10 +89,15 @@ function stateSentences(findings: readonly Finding[]): string[] {
   if (problems.length === 0) return ['All is well.']
   // A dead machine must not hide that something does not work.
   const outage = problems.find(({ severity }) => severity === 'critical')
-  const told = problems.filter((one, at) => at === 0 || one === outage).map((one) => one.message)
+  const told = problems.filter((one, at) => at === 0 || one === outage).map(headlineOf)
   const more = problems.length - told.length
   if (more === 0) return told
   return [...told, more === 1 ? 'There is 1 more problem.' : `There are ${more} more problems.`]
+}
+
+/** Returns a finding's first clause. A single word before a colon only names its machine. */
+function headlineOf({ message }: Finding): string {
+  return `${/^(?:\S+: )*.*?(?=[:;.] |\.?$)/s.exec(message)?.[0]}.`
 }
 
 /** Says which site may fail. Nothing is said if that is not known of any. */

@@ -16,7 +16,7 @@ it('fails with a dead machine first, then the gravest finding, each with its rem
   await three.kill()
   const { exitCode, stdout } = await run(one, 'overview')
   expect(exitCode).toBe(1)
-  expect(stdout).toMatch(/^\w+ is unreachable\. The project photos is down: it has crashed\. /)
+  expect(stdout).toMatch(/^\w+ is unreachable\. The project photos is down\. /)
   expect(stdout).toMatch(
     /warning +\w+ is unreachable\.\n +-> check its power.*\ncritical.*\n +-> start it/,
   )
@@ -31,7 +31,7 @@ it('never calls a network well that it could not check', async () => {
     verdict: expect.stringContaining(words) as string,
   })
   service.failure = 'the disk hangs'
-  expect(await overviewOf(one)).toMatchObject(unchecked('warning', 'the disk hangs'))
+  expect(await overviewOf(one)).toMatchObject(unchecked('warning', 'cannot check the services.'))
   delete service.failure
   two.disconnect()
   expect(await overviewOf(two)).toMatchObject(unchecked('critical', 'no working majority'))

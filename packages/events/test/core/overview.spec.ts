@@ -43,7 +43,7 @@ it.each([
   ],
   [
     'warning',
-    'The VM web answers slowly: why. Any one machine may fail.',
+    'The VM web answers slowly. Any one machine may fail.',
     factsOf(THREE, { ...web('running'), delayed: 'why. To do: this' }),
   ],
   [
@@ -70,7 +70,7 @@ it.each([
   ],
   [
     'critical',
-    'cat is unreachable. The VM web is down: why. There is 1 more problem. ' +
+    'cat is unreachable. The VM web is down. There is 1 more problem. ' +
       'No further machine may fail.',
     factsOf({ ...NEEDED, cat: { isReachable: false } }, web('down')),
   ],
@@ -223,4 +223,27 @@ it('warns if a network that is to survive the loss of a site would not', () => {
     /^The network stops if it loses the site x\. /,
   )
   expect(withSites({}, { ...asked, sites: [] }).verdict).toContain('loses its only site')
+})
+
+it.each([
+  ['old backups were not checked: no restic. Run: apt install', 'Old backups were not checked.'],
+  ['bob: the disk of 1.5 GB is full; it is old', 'bob: the disk of 1.5 GB is full.'],
+  ['a.example does not resolve', 'a.example does not resolve.'],
+])('says only the first clause of: %s', (message, headline) => {
+  const warnings = [{ name: 'any', message, fix: 'fix it' }]
+  const { verdict } = overviewOf({ ...factsOf(THREE), warnings })
+  expect(verdict).toBe(`${headline} Any one machine may fail.`)
+})
+
+it('puts lost protection before other warnings', () => {
+  const warnings = [{ name: 'backup-maintenance', message: 'old backups stay', fix: 'fix it' }]
+  const { verdict } = overviewOf({ ...factsOf(THREE, web('unprotected')), warnings })
+  expect(verdict).toMatch(/^The VM web lacks protection\. There is 1 more problem\./)
+})
+
+it('does not warn of a first deploy that is under way', () => {
+  expect(overviewOf(factsOf(THREE, { ...web('starting'), isDeploying: true }))).toMatchObject({
+    level: 'well',
+    findings: [{ severity: 'advice', message: 'The VM web is being deployed.' }],
+  })
 })

@@ -30,7 +30,7 @@ export const FINDINGS = defineFindings({
   'witness-lost': {
     scope: 'machine',
     severity: 'warning',
-    message: 'the witness has no vote: {limit}',
+    message: 'the witness is not usable: {limit}',
     fix: '{fix}',
   },
   /** The disk of one of two machines hangs, and the other cannot get the witness's vote. */

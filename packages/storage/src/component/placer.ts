@@ -16,6 +16,7 @@ import { StorageNotFoundError } from '../errors.ts'
 import { asAuthority, signalOf } from './access.ts'
 import type { VolumeDefinition } from './definition.ts'
 import type { HandlersDeps } from './deps.ts'
+import { guestNameOf } from './guest-name.ts'
 import { PATIENCE_MS } from './lease-holder-client.ts'
 import { renderSize } from './sizes.ts'
 import { surveyVolumes, type VolumeSurvey } from './survey.ts'
@@ -102,7 +103,9 @@ function replicasChanged(name: string): Error {
 }
 
 function subjectOf({ definition: { name, belongsTo } }: VolumeSurvey): string {
-  return belongsTo === undefined ? `the volume ${name}` : `the disk of the ${belongsTo}`
+  // A project's disk belongs to a VM too, which its owner does not know by that word.
+  const guest = guestNameOf({ belongsTo })
+  return guest === undefined ? `the volume ${name}` : `the disk of ${guest}`
 }
 
 function shortfallOf({

@@ -4,6 +4,7 @@ import { stat } from 'node:fs/promises'
 import { codeOf, ConflictError, UsageError } from '@mycelium/component'
 import { publicKeyOf } from '@mycelium/identity'
 import type { AbortOptions } from '@mycelium/interface'
+import { findProgram } from '../../restic.ts'
 import { type Access, openAccess, sealAccess } from '../access.ts'
 import { addressOf } from '../address.ts'
 import { tunnelTo } from '../bridge-target.ts'
@@ -22,6 +23,9 @@ import { listSubjects } from '../subjects.ts'
 import { chooseTarget } from '../target-directory.ts'
 import { RepositoryWorker } from '../worker/client.ts'
 
+const NO_RESTIC =
+  'restic is not installed on this machine, so old backups cannot be checked and deleted. ' +
+  'To do: on each full node, sudo apt-get install restic'
 const DEFAULTS = { at: '03:00', keep: { days: 7, weeks: 4, months: 6 }, bytesPerSecondMax: 0 }
 /** 32 characters that cannot be mistaken for one another. 24 of them hold 120 bits. */
 const PASSPHRASE_CHARACTERS = 'abcdefghijkmnpqrstuvwxyz23456789'
@@ -84,6 +88,7 @@ export async function setTarget(
   }, job)
   await closeFormerRepositories(context, job)
   const notes = await warningsOf(context, address, opened)
+  if (!(await findProgram('restic'))) notes.push(NO_RESTIC)
   const target = await store.findTarget(job)
   if (target && isExposed(context, target)) {
     const { message, fix } = FINDINGS['backup-exposed']()

@@ -5,7 +5,7 @@ import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { addUsage } from '../describe-usage.ts'
 import { describe } from '../describe.ts'
-import { findTroubles } from '../troubles.ts'
+import { BEING_CREATED, findTroubles, isBeingCreated } from '../troubles.ts'
 import { describeUpdates } from '../updates/describe.ts'
 
 /** Describes one project, or all of them. */
@@ -31,7 +31,9 @@ export async function list(
     const troubles = await findTroubles(context, { record, vm: view.vm, lan, fresh }, { signal })
     const current = describeUpdates(context, record, network)
     const notes = [...new Set([...troubles.map(noteOf), ...view.notes, ...current.notes])]
-    return { ...view, ...current, state: stateWith(view.state, troubles), notes }
+    const isNew = view.state === 'unfinished' && (await isBeingCreated(context, record, { signal }))
+    const state = stateWith(isNew ? 'starting' : view.state, troubles)
+    return { ...view, ...current, state, ...(isNew && { message: BEING_CREATED }), notes }
   })
   return { projects: await Promise.all(projects), ...(items.length > 0 && { hasProcesses: true }) }
 }

@@ -55,10 +55,17 @@ export function describeUpdates(
             `To see why: mycelium update ${name} --check`,
         ]
       : []),
-    ...(failure === undefined ? [] : [`It is not known whether its system is current: ${failure}`]),
+    ...(failure === undefined
+      ? []
+      : [`It is not known whether its system is current: ${briefCauseOf(failure)}`]),
   ]
   const isEmpty = updates.images.length + scheduled.length === 0 && !updates.system
   return { notes, ...(!isEmpty && { updates }) }
+}
+
+/** Returns why no system can be built, without the output of the tool that has failed. */
+export function briefCauseOf(failure: string): string {
+  return failure.replace(/^no guest image: /, '').replace(/[:.]\s.*|\.$/s, '')
 }
 
 function progressOf({ step, candidate: { label } }: GuardedChange): string {

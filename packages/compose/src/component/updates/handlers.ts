@@ -1,13 +1,13 @@
 /** Handles the commands that check for updates and schedule them. */
 import { UsageError, withRemedy } from '@mycelium/component'
-import { windowComplaint } from '@mycelium/component/core'
+import { splitRemedy, windowComplaint } from '@mycelium/component/core'
 import { type Schedule, windowOf, windowText } from '../../core/updates/schedule.ts'
 import type { Call } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { withProjectLock } from '../project-lock.ts'
 import { checkImages, checkSystem } from './check.ts'
-import { describeUpdates } from './describe.ts'
+import { briefCauseOf, describeUpdates } from './describe.ts'
 import { changeUpdates } from './store.ts'
 
 export async function checkUpdates(
@@ -23,7 +23,8 @@ export async function checkUpdates(
   if (only !== 'images') {
     await checkSystem(context, call).catch((error: unknown) => {
       call.signal.throwIfAborted()
-      failures.push(`its system, since no current one can be built: ${withRemedy(error)}`)
+      const [cause, remedy] = splitRemedy(withRemedy(error))
+      failures.push(`its system: ${briefCauseOf(cause)}${remedy ? `. To do: ${remedy}` : ''}`)
     })
   }
   const known = describeUpdates(context, record, await updates.read(call)).updates

@@ -3,6 +3,7 @@ import * as z from 'zod'
 import { ComposeFailedError } from '../../errors.ts'
 import type { Call } from '../call.ts'
 import { lastGoodOf } from '../changes/carry-out.ts'
+import { saveLog } from '../changes/deploy-log.ts'
 import { withEngineRetries } from '../engine-access.ts'
 import { awaitBoot } from '../snapshots/await-boot.ts'
 import { beginChange, endOfChange } from '../snapshots/change.ts'
@@ -58,9 +59,17 @@ function fingerprint({ context, record }: GuardedRun, call: Call) {
 async function useImages({ context, record, change }: GuardedRun, call: Call): Promise<void> {
   const ids = imageIds.parse(change.candidate.details)
   await beginChange(context, record, 'update', call)
-  await withEngineRetries(context, record, call, (engine, own) => engine.useImages(ids, own))
+  const lines = [`the scheduled update to ${change.candidate.label}:`]
+  const onProgress = (line: string): void => {
+    lines.push(line)
+    call.onProgress(line)
+  }
+  await withEngineRetries(context, record, { ...call, onProgress }, (engine, own) =>
+    engine.useImages(ids, own),
+  )
   const ended = await endOfChange(context, record, call)
   await context.records.change(record, () => ended, call)
+  await saveLog(context, record, lines, call)
 }
 
 /** A second revert would undo the first, so it reverts only if that leads to the former version. */

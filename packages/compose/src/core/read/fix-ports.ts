@@ -8,6 +8,9 @@ const ANY_PORT = [32_768, 60_999] as const
 /** The maximum number of ports that one VM can publish on the LAN. */
 const PORTS_MAX = 1_024
 
+/** The engine adds firewall rules for each port, which takes over a second when emulated. */
+const QUICK_PORTS_MAX = 50
+
 interface PortRequest extends ComposePort {
   readonly service: string
 }
@@ -48,7 +51,8 @@ export function fixPorts(
       )
     } else if (fixed.size === PORTS_MAX) {
       remarks.refuse(
-        `a project publishes at most ${PORTS_MAX} ports. To do: make its ranges smaller`,
+        `a project publishes at most ${PORTS_MAX} ports. To do: make its ranges smaller, or ` +
+          'replace its ports by network_mode: host, and deploy it with --lan-device',
       )
       break
     } else if (other) {
@@ -67,6 +71,7 @@ export function fixPorts(
       fixed.set(key, { service, port, protocol, target, ...(address && { address }) })
     }
   }
+  warnOfRanges(model, [...fixed.values()], at)
   const services = Object.entries(model.services).map(
     ([name, { ports: requested, ...service }]) => {
       const ports = [...fixed.values()]
@@ -83,6 +88,16 @@ export function fixPorts(
     ports: [...fixed.values()].map(({ target: _, ...one }) =>
       one.protocol === 'tcp' && known.added.includes(one.port) ? { ...one, isInferred: true } : one,
     ),
+  }
+}
+
+function warnOfRanges({ services }: ComposeModel, fixed: readonly Fixed[], at: RemarksAt): void {
+  for (const [name, { length }] of Map.groupBy(fixed, ({ service }) => service)) {
+    if (length <= QUICK_PORTS_MAX || services[name]?.['network_mode'] === 'host') continue
+    at(['services', name, 'ports']).warn(
+      `${name} publishes ${length} ports, so each start may take minutes. ` +
+        'With network_mode: host, it does not',
+    )
   }
 }
 

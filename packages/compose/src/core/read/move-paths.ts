@@ -132,6 +132,10 @@ function moveMount(mount: ComposeMount, take: Take, remarks: Remarks): ComposeMo
     remarks.warn(`${source} is the guest's own${own[1]}${more}`)
     return mount
   }
+  if (source === '/' && mount.read_only) {
+    remarks.warn("/ is the guest's own: it shows no file of a machine")
+    return mount
+  }
   if (isSystemPath(source)) {
     remarks.refuse(
       `${source} is part of one machine's system, and the project moves between machines. ` +

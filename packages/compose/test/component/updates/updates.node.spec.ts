@@ -64,10 +64,10 @@ describe('the check', () => {
   it('says who has not answered', async () => {
     const kit = await UpdatesKit.open()
     kit.engine.published.set('db:1', NaN)
-    kit.vmSystems.newest = new Error('no route')
+    kit.vmSystems.newest = new Error('no guest image: no route: E: used instead.. To do: fix it')
     expect(await kit.run('project.check-updates', { name })).toEqual({
       ...{ images: [], system: false },
-      failures: [expect.stringContaining('db:1'), expect.stringMatching(/^its system.*no route$/)],
+      failures: [expect.stringContaining('db:1'), 'its system: no route. To do: fix it'],
     })
     expect((await kit.view()).notes).toEqual([
       expect.stringMatching(/^The registry of db has not said/),
@@ -86,6 +86,8 @@ describe('a window', () => {
     expect([kit.running, kit.findings]).toEqual(['web:1#1 running healthy rows', []])
     expect([kit.engine.containers.get('db')!.Id, kit.vmSystems.lookupCount]).toEqual([db, 0])
     expect(kit.vmDisks.snapshots.map(({ reason }) => reason)).toEqual(['update'])
+    const { lines } = await kit.run('project.deploy-log', { name })
+    expect(lines[0]).toBe('the scheduled update to newer images of web:')
     expect(projectLines(await kit.view()).join('\n')).toMatch(/updates: images daily \d\d:\d\d-/)
     expect(await kit.window()).toEqual([])
   })

@@ -35,8 +35,7 @@ export function ServiceScreen(route: {
   )
   if (!service)
     return <Loaded query={services}>{() => <Heading title="There is no such service" />}</Loaded>
-  if (service.isLoading) return <Loading />
-  const { name, kind, state, message, namespace = '' } = service
+  const { name, kind, state, message, isLoading, namespace = '' } = service
   const mayOperate = network.may('operate', namespace)
   const isOwnProject = kind === 'project' && network.may('admin', namespace)
   const hasScreen = service.vm?.firmware !== undefined && network.may('admin', namespace)
@@ -67,7 +66,11 @@ export function ServiceScreen(route: {
           kind !== 'process' && [`${path}/backups`, 'Backups'],
         ]}
       />
-      <Loaded query={services}>{() => <Tab {...service} />}</Loaded>
+      {isLoading && <Loading />}
+      {/* The summary can show what the overview knows while a busy guest is being asked. */}
+      {(!isLoading || Tab === Summary) && (
+        <Loaded query={services}>{() => <Tab {...service} />}</Loaded>
+      )}
     </>
   )
 }
@@ -76,6 +79,7 @@ function actionsOn(service: Service, { may, overview }: Network): Action[] {
   const { name, state, vm, project, namespace = '' } = service
   const group = project ? 'project' : 'vm'
   const actions: Action[] = []
+  if (service.isLoading) return actions
   if (vm?.backups === 0) {
     if (may('admin', namespace)) actions.push(protect(vm))
   } else if (vm?.state === 'running') {
