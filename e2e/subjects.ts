@@ -187,7 +187,7 @@ export const SUBJECTS: readonly Subject[] = [
     needs: ['root', 'qemu'],
     short: {
       covers:
-        'two projects with little memory, a power loss, endless allocation, and the boot order',
+        'projects of each mode in little memory, a power loss, endless allocation, and boot order',
       isExclusive: true,
     },
     long: {

@@ -113,14 +113,18 @@ export class SmallMachines implements AsyncDisposable {
     return (await at.command('vm.plan', { name, ...guest, ...memory })).lacks
   }
 
-  /** Deploys a project without any option but its image. */
-  async deploy(at: DrillNode, name: string, { isPrivileged = false } = {}): Promise<string> {
+  /** Deploys a project without a size. */
+  async deploy(
+    at: DrillNode,
+    name: string,
+    { isPrivileged = false, options = [] }: { isPrivileged?: boolean; options?: string[] } = {},
+  ): Promise<string> {
     const folder = join(this.folder, name)
     mkdirSync(folder, { recursive: true })
     writeFileSync(join(folder, 'compose.yaml'), composeOf(isPrivileged))
     writeFileSync(join(folder, 'nginx.conf'), NGINX)
     const { archivePath } = await prepareContainerArchive('nginx')
-    return await at.type(['deploy', folder, '--yes', '--archive', archivePath])
+    return await at.type(['deploy', folder, '--yes', '--archive', archivePath, ...options])
   }
 
   /** Connects to each address. The result sends one request on each, and gives the waits. */

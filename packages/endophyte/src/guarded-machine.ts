@@ -84,6 +84,12 @@ export interface GuardedMachineInit extends BootDevices {
    * @default true
    */
   readonly reportsFreePages?: boolean
+  /**
+   * Whether the balloon of an unreplicated machine is to limit its RAM. That RAM then has no huge
+   * pages, with which Linux would fill the balloon's holes again, and its use can be measured.
+   * @default false
+   */
+  readonly hasCeiling?: boolean
 }
 
 /** An export of an NBD server. */
@@ -169,6 +175,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
     this.disk = disk
     const user = qemuUser(accelerator)
     const isTracked = role !== 'try' && !exported
+    const isMemoryPrivate = exported !== undefined && init.hasCeiling !== true
     const { firmware, diskBus, reportsFreePages } = init
     this.#flushesInPause = flushesInPause(firmware)
     if (firmware && isTracked) this.deviceMemory = new DeviceMemory(deviceMemorySizes(firmware))
@@ -198,13 +205,14 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
           qemuMajor: qemu.version.major,
           ...(init.networkCard && { networkCard: init.networkCard }),
           hasDisk: init.disk !== undefined,
-          ...(exported && { diskExport: exported.exportName, isMemoryPrivate: true }),
+          ...(exported && { diskExport: exported.exportName, isMemoryPrivate }),
           localDisks: init.localDisks ?? [],
           deviceArguments: init.deviceArguments ?? [],
         },
       },
     )
-    if (this.#holeLog) this.balloon = new QemuBalloon(this.#qemu, this.region)
+    if (hasBalloon(hardware) && role !== 'try' && !isMemoryPrivate)
+      this.balloon = new QemuBalloon(this.#qemu, this.region)
     this.#hangCheck = new HangCheck(this.#qemu, () => this.#guarded?.isPaused === true)
     this.#isDiskExported = exported !== undefined
     this.#forward()
@@ -315,6 +323,10 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
 
   async pressPowerButton(): Promise<void> {
     await this.#qemu.qmp.execute('system_powerdown')
+  }
+
+  async setPaused(isPaused: boolean): Promise<void> {
+    await this.#qemu.qmp.execute(isPaused ? 'stop' : 'cont')
   }
 
   async retryDisk(): Promise<void> {

@@ -117,6 +117,8 @@ export interface Machine extends EventSource<MachineEvents>, Throttleable, Async
 export interface UnreplicatedMachine extends Machine {
   /** Resumes a guest that a disk error has halted, which retries the same request. */
   retryDisk(): Promise<void>
+  /** Pauses or resumes the guest. A pause emits `paused`, as a disk error does. */
+  setPaused(isPaused: boolean): Promise<void>
 }
 
 /** The remote nodes ("heirs") that can release the lease of a failed host on its behalf. */

@@ -2,6 +2,7 @@
  * Measures what one more idle project adds to two machines in namespaces: the difference between
  * their totals with and without it. The mapped system counts once for each machine, so it is
  * printed apart. A project is nginx with a volume and no limits. It needs root, gcc and curl.
+ * A further one with `--survive disk` shows what that mode reserves.
  *
  * `BENCH_SECONDS` is the wait before each measurement, `BENCH_MIB` the size of all files that pass,
  * `BENCH_PROJECTS` the number of projects, and `BENCH_CODE_MIB` the limit on translated code.
@@ -9,6 +10,7 @@
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import type { DrillLan, DrillNode } from '@mycelium/drills/testing'
 import { benchNumber } from '@mycelium/test-support/bench-settings'
 import { median } from '@mycelium/test-support/statistics'
@@ -83,6 +85,12 @@ function rateFigures({ before, after }: Addition): object[] {
   ]
 }
 
+/** Returns the MiB that each host of a project reserves for it. */
+async function reservedFor({ nodes: [at] }: DrillLan, name: string): Promise<number[]> {
+  const { vm } = await at.command('vm.show', { name, withUsage: true })
+  return vm.hostMemory?.hosts.map(({ reservedMebibytes }) => reservedMebibytes) ?? []
+}
+
 async function measure(lan: DrillLan, { folder }: LanFiles): Promise<object[]> {
   const names = Array.from({ length: PROJECTS - 1 }, (_, index) => `other-${index + 1}`)
   const deploy = (name: string): Promise<FileServer> =>
@@ -95,13 +103,19 @@ async function measure(lan: DrillLan, { folder }: LanFiles): Promise<object[]> {
     return { before, after, nodes: { active: server.active, standby: server.standby } }
   }
   const idle = await measureAddition()
+  const replicated = await reservedFor(lan, 'last')
   for (let file = 0; file < FILES; file++) {
     await server.upload(`${file}`, Math.ceil(PASSED_BYTES / FILES))
     await server.download(`${file}`)
   }
+  const afterFiles = await measureAddition()
+  await FileServer.deploy({ lan, folder, name: 'cold', survive: 'disk' })
+  await delay(WAIT_MS)
+  const cold = await reservedFor(lan, 'cold')
   return [
     ...memoryFigures('idle', idle),
-    ...memoryFigures('after files', await measureAddition()),
+    ...memoryFigures('after files', afterFiles),
+    figure('idle, reserved with --survive disk', 'MiB', cold, '--survive memory', replicated),
     systemFigure(idle),
     ...rateFigures(idle),
   ]

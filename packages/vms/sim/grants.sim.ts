@@ -1,19 +1,21 @@
 /**
  * Simulates the memory of guests with a ceiling on three machines, with the real ledgers and guest
  * cores. Containers grow and shrink, some without end. Messages are late, out of order or lost.
- * Daemons restart, and machines lose power.
+ * Daemons restart, and machines lose power. Some guests are cold: they boot on another machine after
+ * a failure, and may lose their lease while their QEMU still has its memory.
  *
  * Safety: on each machine, what its guests could use now or after a takeover fits into its memory.
  * No guest that obeys its balloon is paused. Liveness: once all is quiet, every guest has what it
- * needs and its standbys, no claim is sent, and one more guest finds room.
+ * needs and its standbys, no claim is sent, and one more guest finds room. If a machine then fails,
+ * its cold guests boot at once, and keep what they have needed before.
  */
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
 import { createWorld, type SimulationResult, type World } from '@mycelium/simulator'
 import { GuestGrant } from '../src/core/guest-grant.ts'
 import type { MemoryClaim, MemoryGrant } from '../src/core/memory-claims.ts'
-import { MemoryLedger } from '../src/core/memory-ledger.ts'
-import { KEPT_MEBIBYTES, leastGrant, overheadOf } from '../src/core/vm-memory.ts'
+import { type LedgerGuest, MemoryLedger } from '../src/core/memory-ledger.ts'
+import { isCold, KEPT_MEBIBYTES, leastGrant, overheadOf } from '../src/core/vm-memory.ts'
 
 export const name = 'grants'
 
@@ -21,6 +23,7 @@ const TICK_MS = 250
 const FAULTY_TICKS = 1_200
 const QUIET_TICKS = 1_000
 const ANSWER_TICKS = 20
+const BOOT_TICKS = 4
 const SIZE = { memoryMebibytes: 1_024, memoryFloorMebibytes: 256 }
 const IDLE_MEBIBYTES = 160
 /** What a guest's kernel hides from its `MemTotal`. */
@@ -47,6 +50,7 @@ interface State {
 
 interface Guest {
   readonly id: string
+  readonly survive: 'memory' | 'disk'
   readonly hosts: readonly Machine[]
   active: Machine
   epoch: number
@@ -58,6 +62,10 @@ interface Guest {
   /** The last checkpoint of each standby that is in sync. */
   readonly standbys: Map<Machine, State>
   inFlight: { readonly state: State; readonly at: number } | undefined
+  /** The paused QEMU of a cold guest, on a machine that has not yet learnt of its lost lease. */
+  paused?: { readonly machine: Machine; readonly state: State } | undefined
+  /** The need in the offer of its active host, as the other machines see it. */
+  published?: number | undefined
 }
 
 const inSyncOf = ({ standbys }: Guest): NodeId[] => [...standbys.keys()].map(({ node }) => node)
@@ -71,9 +79,12 @@ class Site {
   readonly #guests: Guest[] = []
   #pending: { readonly tick: number; readonly run: () => void }[] = []
   #tick = 0
+  /** How many of two guests are cold. */
+  readonly #coldCount: number
 
   constructor(world: World) {
     this.#world = world
+    this.#coldCount = this.#below(3)
     const count = 2 + this.#below(4)
     this.#machines = ['a', 'b', 'c'].slice(0, 2 + this.#below(2)).map((node) => ({
       ...{ node: node as NodeId, mebibytes: 1_280 + count * 440 + 256 * this.#below(4) },
@@ -93,6 +104,7 @@ class Site {
       ...{ id: `vm${this.#guests.length}`, hosts, active, epoch: 1, standbys: new Map() },
       ...{ grant: this.#grantFor(active, 1, true), demand: IDLE_MEBIBYTES },
       ...{ state: undefined, asked: undefined, inFlight: undefined },
+      survive: this.#below(2) < this.#coldCount ? 'disk' : 'memory',
     })
     for (const machine of this.#machines) this.#reconcile(machine)
   }
@@ -118,10 +130,36 @@ class Site {
   }
 
   checkSettled(): void {
-    for (const { id, state, standbys, hosts } of this.#guests) {
+    for (const guest of this.#guests) {
+      const { id, state, standbys, hosts } = guest
       assert(state !== undefined, `${id} never boots`)
       assert(state.size >= 256, `${id} lacks what it needs`)
-      assert(standbys.size === hosts.length - 1, `${id} lacks a standby`)
+      assert(isCold(guest) || standbys.size === hosts.length - 1, `${id} lacks a standby`)
+    }
+  }
+
+  /** Lets one cold guest need more than a boot gets, if the machines have room for that. */
+  growColdGuest(): void {
+    const guest = this.#guests.find(isCold)
+    if (guest) guest.demand = 480
+  }
+
+  /** Cuts the power of a machine that runs a cold guest. */
+  checkFailover(): void {
+    const machine = this.#guests.find(isCold)?.active
+    if (machine === undefined) return
+    const moved = this.#guests.filter((guest) => isCold(guest) && guest.active === machine)
+    const needs = moved.map(({ id }) => machine.ledger?.neededBy(id) ?? 0)
+    const wasShort = this.#machines.some(({ ledger }) => ledger?.isShort)
+    this.#cutPower(machine)
+    for (let tick = 0; tick < 8 * BOOT_TICKS; tick++) {
+      this.step()
+      if (tick < BOOT_TICKS) continue
+      for (const [index, { id, state }] of moved.entries()) {
+        assert(state !== undefined, `${id} waits for its boot`)
+        assert(wasShort || state.target >= (needs[index] ?? 0), `${id} has lost its memory`)
+        if (state.target < leastGrant(SIZE)) this.#world.coverage.hit('a boot got only its need')
+      }
     }
   }
 
@@ -144,11 +182,16 @@ class Site {
     return new GuestGrant({ self, epoch: `${epoch}`, isBoot, ...sizes }, this.#now)
   }
 
-  #reconcile({ ledger, inherited, mebibytes }: Machine): void {
-    const role = 'backup'
-    ledger?.setGuests(
-      this.#guests.map((one) => ({ ...SIZE, id: one.id, role, isInherited: inherited.has(one) })),
-    )
+  /** @param isHeard - false until the host processes have reconnected to a new daemon */
+  #reconcile(machine: Machine, isHeard = true): void {
+    const { ledger, inherited, mebibytes } = machine
+    const guests = this.#guests.map((guest): LedgerGuest => {
+      const { id, survive, active, paused, published: neededMebibytes } = guest
+      const isWaiting = isHeard ? active !== machine && paused?.machine !== machine : undefined
+      const isInherited = inherited.has(guest)
+      return { ...SIZE, id, survive, role: 'backup', isInherited, isWaiting, neededMebibytes }
+    })
+    ledger?.setGuests(guests)
     ledger?.measured({
       memoryMebibytes: mebibytes,
       availableMebibytes: mebibytes,
@@ -159,10 +202,28 @@ class Site {
   #disturb(): void {
     const guest = this.#guests[this.#below(40)]
     if (guest && this.#below(3) === 0) guest.demand = [160, 160, 450, 5_000][this.#below(4)] ?? 0
+    if (guest && isCold(guest) && this.#below(20) === 0) this.#loseLease(guest)
     const machine = this.#machines[this.#below(400)]
     if (machine === undefined || !this.#machines.every(({ isUp }) => isUp)) return
     if (this.#below(2) === 0) this.#restartDaemon(machine)
     else this.#cutPower(machine)
+  }
+
+  #loseLease(guest: Guest): void {
+    const { active: machine, state, paused } = guest
+    const next = this.#machines.find((one) => one.isUp && one !== machine)
+    if (next === undefined || state === undefined || paused) return
+    this.#world.coverage.hit('a cold guest lost its lease')
+    guest.paused = { machine, state }
+    this.#moveTo(guest, next, undefined)
+    this.#later(this.#below(80), () => (guest.paused = undefined))
+  }
+
+  /** @param state - the checkpoint from which it resumes. Without one, it boots */
+  #moveTo(guest: Guest, active: Machine, state: State | undefined): void {
+    const grant = this.#grantFor(active, ++guest.epoch, state === undefined)
+    Object.assign(guest, { active, state, grant, asked: undefined, inFlight: undefined })
+    guest.standbys.clear()
   }
 
   #restartDaemon(machine: Machine): void {
@@ -174,7 +235,7 @@ class Site {
         ledger: new MemoryLedger(machine.node),
         inherited: new Set(this.#guests),
       })
-      this.#reconcile(machine)
+      this.#reconcile(machine, false)
     })
   }
 
@@ -183,13 +244,14 @@ class Site {
     for (const guest of this.#guests) {
       guest.standbys.delete(machine)
       guest.grant.lost(machine.node)
+      if (guest.paused?.machine === machine) guest.paused = undefined
       if (guest.active !== machine) continue
       const [[active, state] = [this.#machines.find(({ isUp }) => isUp) as Machine]] =
         guest.standbys
       if (state) this.#world.coverage.hit('a takeover')
-      const grant = this.#grantFor(active, ++guest.epoch, state === undefined)
-      Object.assign(guest, { active, state, grant, asked: undefined, inFlight: undefined })
-      guest.standbys.clear()
+      // A host process runs a cold guest only once, so its earlier QEMU has ended by then.
+      if (guest.paused?.machine === active) guest.paused = undefined
+      this.#moveTo(guest, active, state)
     }
     this.#later(20 + this.#below(200), () => {
       Object.assign(machine, {
@@ -224,7 +286,8 @@ class Site {
 
   #ask(guest: Guest, claim: MemoryClaim): void {
     this.claimCount++
-    const { grant, active, hosts } = guest
+    const { grant, active } = guest
+    const hosts = isCold(guest) ? [active] : guest.hosts
     const asked = hosts.filter(({ ledger }) => ledger && active.ledger)
     const answers = new Map<NodeId, MemoryGrant>()
     let missing = asked.length
@@ -239,6 +302,7 @@ class Site {
     for (const machine of asked) {
       const { ledger } = machine
       this.#send(() => {
+        if (isCold(guest)) this.#reconcile(machine)
         // A message does not outlive its connection.
         const answer = machine.ledger === ledger ? ledger?.claim(guest.id, claim) : undefined
         if (ledger?.isShort) this.#world.coverage.hit('a machine ran short')
@@ -251,9 +315,13 @@ class Site {
     this.#later(asked.length > 0 ? ANSWER_TICKS : 1, finish)
   }
 
-  #review({ ledger }: Machine): void {
+  #review(machine: Machine): void {
+    this.#reconcile(machine)
+    const { ledger } = machine
     const outdated = ledger?.outdated() ?? []
     for (const guest of this.#guests) {
+      const needed = ledger?.neededBy(guest.id)
+      if (isCold(guest) && guest.active === machine) this.#send(() => (guest.published = needed))
       if (outdated.includes(guest.id)) this.#send(() => guest.grant.review())
     }
   }
@@ -276,7 +344,7 @@ class Site {
 
   #replicate(guest: Guest): void {
     const { state, standbys, grant, inFlight } = guest
-    if (state === undefined) return
+    if (state === undefined || isCold(guest)) return
     if (inFlight && this.#below(this.isFaulty ? 12 : 1) === 0) {
       for (const machine of standbys.keys()) standbys.set(machine, inFlight.state)
       grant.checkpointed(inFlight.at)
@@ -291,7 +359,8 @@ class Site {
   }
 
   #checkFits(machine: Machine): void {
-    const states = this.#guests.flatMap(({ active, state, standbys }) => {
+    const states = this.#guests.flatMap(({ active, state, standbys, paused }) => {
+      if (paused?.machine === machine) return reachOf(paused.state)
       // A standby's next checkpoint may be the guest's present state.
       const isHere = active === machine || standbys.has(machine)
       return isHere && state
@@ -319,5 +388,8 @@ export function simulate(seed: number): SimulationResult {
   const { claimCount } = site
   run(QUIET_TICKS / 4)
   assert.equal(site.claimCount, claimCount, 'idle guests keep claiming')
+  site.growColdGuest()
+  run(QUIET_TICKS / 4)
+  site.checkFailover()
   return world.result()
 }

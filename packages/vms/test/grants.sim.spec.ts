@@ -10,6 +10,12 @@ const SEEDS = shortOrLong(10, 500)
 /** Each bug has the simulation's complaint, a file of the core, the right text and the wrong. */
 const BUGS = [
   ['overfilled', 'memory-ledger', 'shareMebibytes <= fits ?', 'true ?'],
+  [
+    'waits for its boot',
+    'memory-ledger',
+    'claim?.heldMebibytes || kept',
+    'claim?.heldMebibytes ?? 0',
+  ],
   ['overfilled', 'guest-grant', '[...required, ...joining].map', '[this.#init.self].map'],
   ['overfilled', 'guest-grant', 'Math.max(asked, size,', 'Math.max(asked,'],
   ['overfilled', 'guest-grant', ' || startedAt < this.#release.at', ''],
@@ -24,6 +30,22 @@ const BUGS = [
   ['overfilled', 'memory-ledger', ' || isStale(claim, entry.claim)', ''],
   ['overfilled', 'memory-ledger', 'held <= Math.max(granted, fits)', 'true'],
   ['overfilled', 'memory-ledger', '!claim.holders.includes(this.#self)', 'false'],
+  ['waits for its boot', 'memory-ledger', '!entry.isWaiting || entry.granted >=', 'true || 0 >='],
+  [
+    'overfilled',
+    'memory-ledger',
+    'offerOf(leastOf(entry), this.#roomFor(entry))',
+    'leastOf(entry)',
+  ],
+  ['overfilled', 'memory-ledger', 'guest.isWaiting ?? entry.isWaiting', 'guest.isWaiting ?? true'],
+  ['overfilled', 'memory-ledger', 'if (entry.isSilent) entry.granted = 0', ''],
+  ['overfilled', 'memory-ledger', '(isColdBoot || !claim', '(!claim'],
+  [
+    'has lost its memory',
+    'guest-grant',
+    'Math.max(this.#bootMebibytes, former)',
+    'this.#bootMebibytes',
+  ],
   ['never boots', 'guest-grant', 'Math.min(this.#held, this.#release.mebibytes)', 'this.#held'],
   ['keep claiming', 'guest-grant', 'this.#claimAt = Infinity', 'this.#claimAt = now'],
 ] as const
@@ -34,13 +56,15 @@ test(`grants never overfill a machine, over ${SEEDS} seeds`, async () => {
     'a grant grew',
     'a grant shrank',
     'a takeover',
+    'a cold guest lost its lease',
+    'a boot got only its need',
     'a daemon restarted',
     'a machine ran short',
     'a container was killed',
   ])
 })
 
-test.each(BUGS.slice(0, shortOrLong(2, Infinity)))(
+test.each(BUGS.slice(0, shortOrLong(3, Infinity)))(
   'the simulation says "%s" of a bug in %s, at %s',
   async (words, file, right, wrong) => {
     const patch = { file: `vms/src/core/${file}.ts`, right, wrong }

@@ -58,7 +58,9 @@ export async function addUsage(
 export function outOfMemoryNotes({ services, vm }: Pick<ProjectView, 'services' | 'vm'>): string[] {
   const guest = `deploy with a larger --memory than ${vm?.memoryMebibytes} MiB`
   const short =
-    vm && isElastic(vm) ? ' Or its machines had no more to grant: see mycelium capacity.' : ''
+    vm && isElastic(vm) && !vm.lacksCeiling
+      ? ' Or its machines had no more to grant: see mycelium capacity.'
+      : ''
   const notes = services.filter(ranOutOfMemory).map(({ name, containerId, memoryLimitBytes }) => {
     const cause = `A process of ${name} was killed for lack of memory.`
     if (memoryLimitBytes === undefined && containerId !== undefined)

@@ -17,7 +17,7 @@ import {
 import { DiskError, GuestEndedError, NotMovedError, VmLeaseLostError } from '../errors.ts'
 import { giveBack } from '../give-back.ts'
 import type { GuardedMachines } from '../guarded-machines.ts'
-import type { EndophyteEvents } from '../host-types.ts'
+import type { ActiveMemory, EndophyteEvents } from '../host-types.ts'
 import type { Heirs, UnreplicatedMachine } from '../machine.ts'
 import { forwardFrames } from '../forward-frames.ts'
 import { sleep } from '../sleep.ts'
@@ -56,6 +56,9 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
   /** The status line that holds while the lease is in time. */
   #status = ''
   #machine: UnreplicatedMachine | undefined
+  #memory: ActiveMemory | undefined
+  /** True while the guest is paused for using more memory than it may. */
+  #isOverLimit = false
   #heirs: Heirs | undefined
   #standbys: readonly NodeId[] = []
   #lastLines: readonly string[] = []
@@ -94,6 +97,10 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
   setHeirs(heirs: Heirs): void {
     this.#heirs = heirs
     this.#machine?.setHeirs(heirs)
+  }
+
+  memory(): ActiveMemory | undefined {
+    return this.#memory
   }
 
   openScreen(): Promise<Duplex> | undefined {
@@ -188,8 +195,16 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     await Promise.all([machine.start(), activated])
     signal.throwIfAborted()
     this.#listenTo(machine, lease, gate)
+    const { balloon } = machine
+    if (balloon) await this.#deps.beforeBoot?.(balloon, signal)
     port?.open()
     await machine.cont()
+    this.#memory = balloon && {
+      balloon,
+      inSync: () => [],
+      vcpuMs: () => machine.vcpuMs?.() ?? 0,
+      limit: ({ isPaused }) => this.#setOverLimit(machine, isPaused),
+    }
     port?.receive((frames) => machine.deliver(frames))
     const { pid, accelerator, vcpuThreads } = machine
     this.emit('machine', { pid, accelerator, vcpuThreads })
@@ -275,11 +290,20 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     )
   }
 
+  #setOverLimit(machine: UnreplicatedMachine, isOver: boolean): void {
+    if (isOver === this.#isOverLimit) return
+    this.#isOverLimit = isOver
+    machine.setPaused(isOver).catch(() => {}) // It has ended, which its own event reports.
+  }
+
+  /** A guest that is over its limit retries when it is resumed. */
   async #retryDisk(machine: UnreplicatedMachine): Promise<void> {
+    if (this.#isOverLimit) return
     this.#say('the guest is halted until its disk answers without an error')
     await sleep(this.#deps.clock, RETRY_MS, this.#ending.signal)
     if (this.#ending.signal.aborted) return
     this.#say(RUNS)
+    if (this.#isOverLimit) return
     await machine.retryDisk().catch((error: unknown) => this.#finish(errorOf(error)))
   }
 

@@ -1,7 +1,13 @@
 import type { Duplex } from 'node:stream'
 import type { AbortOptions, NodeId, TypedEvents } from '@mycelium/interface'
 import type { BootOrder } from '../core/boot-turn.ts'
-import type { EndophyteEvents, EndophyteHostDeps, VmConfig } from '../host-types.ts'
+import type {
+  ActiveMemory,
+  EndophyteEvents,
+  EndophyteHostDeps,
+  StartOptions,
+  VmConfig,
+} from '../host-types.ts'
 import type { Heirs } from '../machine.ts'
 
 /** A disk that NBD serves on this machine, with no other writer, until it is disposed. */
@@ -42,6 +48,8 @@ export interface BootingHostDeps extends Omit<EndophyteHostDeps, 'channels'> {
     signal: AbortSignal,
     changed: (isDown: boolean) => void,
   ) => void
+  /** See `StartOptions.beforeBoot`. It is called only for a machine with `hasCeiling`. */
+  readonly beforeBoot?: StartOptions['beforeBoot']
 }
 
 export type BootingConfig = BootOrder &
@@ -73,6 +81,11 @@ export interface BootingHost extends AsyncDisposable, TypedEvents<EndophyteEvent
   reportStall(ms: number): void
   /** See `EndophyteHost.setHeirs`. */
   setHeirs(heirs: Heirs): void
+  /**
+   * Returns the memory of a guest with `hasCeiling`, from the event `machine` on. Of its limits
+   * only `isPaused` applies.
+   */
+  memory(): ActiveMemory | undefined
   /** See `EndophyteHost.pressPowerButton`. */
   pressPowerButton(): void
   /** Like `EndophyteHost.openScreen`, but output is held only while the lease is late. */

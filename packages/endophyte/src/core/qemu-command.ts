@@ -305,9 +305,11 @@ function describeCpu({ architecture, cpuModel, cpuMaker, cpuFeatures = [] }: Qem
  * loaded guest resumes. A state that was saved while the card's socket was full has frames in the
  * transmit queue, and the guest would never announce them again.
  */
-function notifierArguments({ accelerator, isMemoryPrivate }: QemuMachine): readonly string[] {
-  const isCheckpointed = accelerator === 'kvm' && isMemoryPrivate !== true
-  return isCheckpointed ? ['-global', 'virtio-blk-pci.ioeventfd=off'] : []
+function notifierArguments(machine: QemuMachine): readonly string[] {
+  const isCheckpointed = machine.isMemoryPrivate !== true && machine.diskExport === undefined
+  return machine.accelerator === 'kvm' && isCheckpointed
+    ? ['-global', 'virtio-blk-pci.ioeventfd=off']
+    : []
 }
 
 /** Whether the machine's card has offloads, for which QEMU must load `card-library.ts`. */

@@ -202,6 +202,7 @@ test('only the disks of a guest that is checkpointed under KVM have no ioeventfd
     buildQemuArguments({ ...machine, ...more }, 'run').includes('virtio-blk-pci.ioeventfd=off')
   expect(hasNone({ accelerator: 'kvm' })).toBe(true)
   expect(hasNone({ accelerator: 'kvm', isMemoryPrivate: true })).toBe(false)
+  expect(hasNone({ accelerator: 'kvm', diskExport: 'disk' })).toBe(false)
   expect(hasNone({ accelerator: 'tcg' })).toBe(false)
 })
 

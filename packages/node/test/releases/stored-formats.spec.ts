@@ -67,6 +67,8 @@ const COUNTED = {
   'state-commands': ['spores/src/core/model.ts', 'export type Command ='],
   'state-operations': ['spores/src/core/model.ts', 'export type Operation ='],
 } as const
+/** These add only values that an earlier release would misread, and have no number in the data. */
+const UNNUMBERED = { 'vm-cold-ceiling': 1, 'vm-cpu': 1 }
 /** These number protocols, caches that are rebuilt, and files that no daemon reads. */
 const NOT_STORED = [
   /wire\.ts$|^(ram|rhizomorph)\/|^endophyte\/src\/(guard|core\/migration-stream)\.ts$/,
@@ -124,6 +126,7 @@ it('declares the newest version of each stored format', () => {
     Object.fromEntries([
       ...Object.entries(NUMBERED).map(([name, path]) => [name, newestIn(path)]),
       ...Object.entries(COUNTED).map(([name, place]) => [name, kindsIn(place)]),
+      ...Object.entries(UNNUMBERED),
     ]),
   )
 })

@@ -168,6 +168,11 @@ const definition = z.object({
   hasSystemDisk: z.boolean().exactOptional(),
   ...applianceFields(),
   /**
+   * True if its size is a ceiling although it has `survive`. Earlier releases keep the field, but
+   * would give the guest its whole size, so it is the later format `vm-cold-ceiling`.
+   */
+  hasColdCeiling: z.boolean().optional(),
+  /**
    * If true, its hosts and `gateways` become gateways of its subnet, unless they already serve
    * another.
    */

@@ -6,7 +6,7 @@ import type { CommandResult } from './commands.ts'
 import { delayText } from '../core/delay-texts.ts'
 import { describeMissingPasst } from '../core/missing-passt.ts'
 import { type HostCandidate, whyNotNew } from '../core/plan-vm-hosts.ts'
-import { type GuestSize, memoryFor } from '../core/vm-memory.ts'
+import { type GuestSize, isElastic, isGuessed, memoryFor } from '../core/vm-memory.ts'
 import { isAppliance, type VmDefinition, volumeNameOf } from './definition.ts'
 import { hasOwnCpu, type KnownHost } from './placement/fit-hosts.ts'
 import { describeCopies, describeFiles, describeLoss, lacksFiles } from './health/describe-files.ts'
@@ -162,6 +162,7 @@ function describeAppliance(
   return {
     ...(startsAgain && { startsAgain }),
     ...(vm.memoryFloorMebibytes && { memoryFloorMebibytes: vm.memoryFloorMebibytes }),
+    ...(isGuessed(vm) && !isElastic(vm) && { lacksCeiling: true }),
     ...(vm.disk && vm.scrub && { scrub: vm.scrub }),
     ...(vm.rollback && { isRollingBack: true }),
     ...(conversion && { convertsTo: conversion.to }),

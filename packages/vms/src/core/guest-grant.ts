@@ -66,6 +66,7 @@ export class GuestGrant {
   target: number | undefined
   burstMebibytes: number = Infinity
   readonly #init: GuestGrantInit
+  #bootMebibytes: number
   #held: number | undefined
   /** What each other machine is known to keep for the guest. */
   readonly #covered = new Map<NodeId, number>()
@@ -92,6 +93,7 @@ export class GuestGrant {
 
   constructor(init: GuestGrantInit, now: MonotonicMs) {
     this.#init = init
+    this.#bootMebibytes = init.bootMebibytes
     this.#held = init.isBoot ? 0 : undefined
     this.#peaks = { until: now + PEAK_MS }
     this.#runsSince = init.isBoot ? Infinity : -Infinity
@@ -186,7 +188,7 @@ export class GuestGrant {
   /** Returns a claim to send to all hosts, if one is due. {@link answered} must follow it. */
   claim(inSync: readonly NodeId[], now: MonotonicMs): MemoryClaim | undefined {
     const { now: peak, before = 0 } = this.#peaks
-    const boot = now < this.#runsSince + PEAK_MS ? this.#init.bootMebibytes : 0
+    const boot = now < this.#runsSince + PEAK_MS ? this.#bootMebibytes : 0
     const figures = {
       heldMebibytes: this.#held,
       neededMebibytes: peak === undefined ? boot || undefined : Math.max(boot, peak, before),
@@ -216,6 +218,8 @@ export class GuestGrant {
     const claimed = this.#claim?.heldMebibytes ?? 0
     for (const [node, was] of this.#covered) this.#covered.set(node, Math.min(was, claimed))
     for (const [node, { grantedMebibytes }] of grants) this.#covered.set(node, grantedMebibytes)
+    const former = grants.get(this.#init.self)?.formerMebibytes ?? 0
+    this.#bootMebibytes = Math.max(this.#bootMebibytes, former)
     const required = [this.#init.self, ...standbys.inSync]
     if ([...required, ...standbys.reachable].every((node) => grants.has(node))) {
       this.#retryMs = RETRY_MS.min

@@ -28,6 +28,8 @@ export interface MemoryGrant {
   readonly shareMebibytes: number
   /** Its part of the machine's buffer for pages in transit. */
   readonly burstMebibytes: number
+  /** What a guest that boots after a failure has needed before it, and so is likely to again. */
+  readonly formerMebibytes?: number | undefined
 }
 
 export const stepUp = (mebibytes: number): number =>

@@ -5,6 +5,9 @@
  * Each guest with a ceiling has a share: what it needs, then what it wants for a burst, and then an
  * equal part of the rest. Shares change freely. A grant follows its share, but it grows only into
  * memory that no other guest has, and it shrinks only to what the guest says that it still holds.
+ *
+ * A cold guest claims only where it runs. Where it waits, the ledger itself keeps a grant of what
+ * it needs, with which it boots at once.
  */
 import type { NodeId } from '@mycelium/interface'
 import { type MemoryClaim, type MemoryGrant, STEP_MEBIBYTES, stepDown } from './memory-claims.ts'
@@ -13,6 +16,7 @@ import {
   FREE_MEBIBYTES_MIN,
   type GuestSize,
   type HostRole,
+  isCold,
   isElastic,
   keptBeside,
   leastGrant,
@@ -34,6 +38,8 @@ export interface LedgerGuest extends GuestSize {
   readonly role: HostRole
   /** True if its host process is older than this ledger, and so may hold all of its size. */
   readonly isInherited: boolean
+  /** Whether the host process of a cold guest lacks the lease. Absent while that is not known. */
+  readonly isWaiting?: boolean | undefined
 }
 
 /** What a guest uses on this machine, in MiB. */
@@ -52,9 +58,15 @@ export interface MachineUse {
 interface Entry {
   guest: LedgerGuest
   granted: number
+  /** True while `granted` is only a guess of what an inherited guest holds. */
+  isSilent: boolean
+  /** True for a cold guest with a ceiling that does not run here. */
+  isWaiting: boolean
+  /** Its last known need: from a claim, or from its active host's offer while it waits. */
+  needed?: number | undefined
   /** The last claim, with the gaps filled, and the answer to it. */
   claim?: MemoryClaim
-  told?: MemoryGrant
+  told?: MemoryGrant | undefined
 }
 
 interface Division {
@@ -81,10 +93,14 @@ export class MemoryLedger {
   /** Sets the guests that run or wait here. The grants of all others end. */
   setGuests(guests: readonly LedgerGuest[]): void {
     const entries = guests.map((guest) => {
-      const entry = this.#entries.get(guest.id) ?? { guest, granted: 0 }
-      const isUnknown = guest.isInherited && !this.#entries.has(guest.id)
+      const { isInherited } = guest
+      const fresh = { guest, granted: 0, isSilent: isInherited, isWaiting: !isInherited }
+      const entry: Entry = this.#entries.get(guest.id) ?? fresh
+      const isUnknown = isInherited && entry === fresh
       if (isUnknown || !isElastic(guest)) entry.granted = guest.memoryMebibytes
       entry.guest = guest
+      entry.isWaiting = isCold(guest) && isElastic(guest) && (guest.isWaiting ?? entry.isWaiting)
+      if (entry.isWaiting) releaseSurplus(entry)
       return [guest.id, entry] as const
     })
     this.#entries = new Map(entries)
@@ -101,24 +117,28 @@ export class MemoryLedger {
     this.#usableMebibytes = memoryMebibytes - keptBeside(outside)
     this.#availableMebibytes = availableMebibytes
     this.#wasShort = this.isShort
+    this.#grantToWaiting()
   }
 
   /** Answers a claim. Returns undefined if it is outdated, or its guest's grant is not known. */
   claim(id: string, claim: MemoryClaim): MemoryGrant | undefined {
     const entry = this.#entries.get(id)
-    if (entry === undefined || isStale(claim, entry.claim)) return undefined
+    if (entry === undefined || entry.isWaiting || isStale(claim, entry.claim)) return undefined
+    const { guest, isSilent } = entry
     // The whole size is a safe guess of an inherited grant, but the guest must not take it for one.
-    if (claim.heldMebibytes === undefined && isSilent(entry)) return undefined
-    if (isSilent(entry) && isElastic(entry.guest) && !claim.holders.includes(this.#self))
+    if (claim.heldMebibytes === undefined && isSilent) return undefined
+    const isColdBoot = isCold(guest) && claim.heldMebibytes === 0
+    if (isSilent && isElastic(guest) && (isColdBoot || !claim.holders.includes(this.#self)))
       entry.granted = 0
-    entry.claim = {
-      ...claim,
-      heldMebibytes: claim.heldMebibytes ?? entry.granted,
-      neededMebibytes: claim.neededMebibytes ?? entry.claim?.neededMebibytes,
-    }
+    const formerMebibytes = isColdBoot ? entry.needed : undefined
+    entry.isSilent = false
+    entry.claim = { ...claim, heldMebibytes: claim.heldMebibytes ?? entry.granted }
+    if (claim.neededMebibytes !== undefined)
+      entry.needed = Math.max(claim.neededMebibytes, formerMebibytes ?? 0)
     entry.told = this.#grantFor(entry, this.#divide())
     entry.granted = entry.told.grantedMebibytes
-    return entry.told
+    this.#grantToWaiting()
+    return { ...entry.told, ...(formerMebibytes && { formerMebibytes }) }
   }
 
   /** Returns the ids of the guests that should claim again, since the answer would be another. */
@@ -131,7 +151,7 @@ export class MemoryLedger {
       Math.abs(one - other) >= (isUrgent ? 1 : CHANGE_MEBIBYTES_MIN)
     const isOutdated = (entry: Entry): boolean => {
       const { told, guest } = entry
-      if (told === undefined) return isElastic(guest)
+      if (told === undefined) return isElastic(guest) && !entry.isWaiting
       if (!isElastic(guest)) return told.grantedMebibytes + told.shareMebibytes < 2 * entry.granted
       const now = this.#grantFor(entry, division)
       return (
@@ -153,9 +173,10 @@ export class MemoryLedger {
     return this.#elastic.length > 0 && this.#spareMebibytes < margin
   }
 
-  /** Returns what a guest with a ceiling has said that it needs. */
+  /** Returns what a guest with a ceiling has told this machine that it needs. */
   neededBy(id: string): number | undefined {
-    return this.#entries.get(id)?.claim?.neededMebibytes
+    const entry = this.#entries.get(id)
+    return entry?.isWaiting ? undefined : entry?.needed
   }
 
   get #elastic(): readonly Entry[] {
@@ -179,13 +200,27 @@ export class MemoryLedger {
     return this.#roomMebibytes - sumOf(this.#elastic, taken)
   }
 
+  /** Returns the largest grant that the guest could have beside all others. */
+  #roomFor({ guest, granted }: Entry): number {
+    return this.#freeMebibytes + (granted || -overheadOf(guest))
+  }
+
+  #grantToWaiting(): void {
+    for (const entry of this.#entries.values()) {
+      if (!entry.isWaiting || entry.granted >= leastOf(entry)) continue
+      const offered = offerOf(leastOf(entry), this.#roomFor(entry))
+      if (offered >= (entry.granted || startOf(entry))) entry.granted = offered
+    }
+  }
+
   #divide(): Division {
     const entries = this.#elastic
     const shares = new Map(entries.map((entry) => [entry, leastOf(entry)]))
     const left = raise(shares, wantedBy, this.#spareMebibytes)
     const surplus = left - sumOf([...shares], ([entry, share]) => ceilingOf(entry) - share)
     raise(shares, ceilingOf, left - Math.min(POOL_MEBIBYTES, Math.max(0, -surplus)))
-    const burst = (BURST_MEBIBYTES + Math.max(0, surplus)) / Math.max(1, entries.length)
+    const replicated = entries.filter(({ guest }) => !isCold(guest))
+    const burst = (BURST_MEBIBYTES + Math.max(0, surplus)) / Math.max(1, replicated.length)
     const rounded = Math.max(BURST_MEBIBYTES_MIN, 2 ** Math.floor(Math.log2(burst)))
     return { shares, burstMebibytes: Math.min(rounded, STAGING_MEBIBYTES_MAX) }
   }
@@ -197,11 +232,12 @@ export class MemoryLedger {
       const burst = STAGING_MEBIBYTES_MAX
       return { grantedMebibytes: granted, shareMebibytes: granted, burstMebibytes: burst }
     }
-    const fits = this.#freeMebibytes + (granted || -overheadOf(guest))
-    const offered = shareMebibytes <= fits ? shareMebibytes : stepDown(fits)
-    const held = claim?.heldMebibytes ?? 0
-    // A boot and a new standby get all that they need, or nothing.
-    const isPossible = held > 0 ? held <= Math.max(granted, fits) : offered >= leastOf(entry)
+    const fits = this.#roomFor(entry)
+    const offered = offerOf(shareMebibytes, fits)
+    const kept = isCold(guest) ? Math.min(granted, shareMebibytes) : 0
+    const held = claim?.heldMebibytes || kept
+    // A new standby, and a boot for which nothing was kept, get all that they need or nothing.
+    const isPossible = held > 0 ? held <= Math.max(granted, fits) : offered >= startOf(entry)
     const otherwise = held > 0 ? granted : 0
     const grantedMebibytes = isPossible ? Math.max(held, offered) : otherwise
     return { grantedMebibytes, shareMebibytes, burstMebibytes }
@@ -214,13 +250,31 @@ function isStale(claim: MemoryClaim, last: MemoryClaim | undefined): boolean {
   return BigInt(claim.epoch) < BigInt(last.epoch)
 }
 
-const isSilent = ({ guest, claim }: Entry): boolean => guest.isInherited && claim === undefined
-const ceilingOf = ({ guest }: Entry): number => guest.memoryMebibytes
+/** Reduces the grant of a waiting guest, which holds nothing here, to its need. */
+function releaseSurplus(entry: Entry): void {
+  if (entry.isSilent) entry.granted = 0
+  entry.isSilent = false
+  entry.told = undefined
+  entry.needed = entry.guest.neededMebibytes ?? entry.needed
+  entry.granted = Math.min(entry.granted, leastOf(entry))
+}
+
+function offerOf(shareMebibytes: number, fits: number): number {
+  return shareMebibytes <= fits ? shareMebibytes : stepDown(fits)
+}
+
+function ceilingOf(entry: Entry): number {
+  return entry.isWaiting ? leastOf(entry) : entry.guest.memoryMebibytes
+}
 
 /** An inherited guest counts with its floor until it claims, so that it takes no other's cache. */
-function leastOf(entry: Entry): number {
-  const neededMebibytes = isSilent(entry) ? 0 : entry.claim?.neededMebibytes
-  return leastGrant({ ...entry.guest, neededMebibytes })
+function leastOf({ guest, isSilent, needed }: Entry): number {
+  return leastGrant({ ...guest, neededMebibytes: isSilent ? 0 : needed })
+}
+
+/** Returns the smallest first grant. A guest that has needed more can still boot with the usual. */
+function startOf(entry: Entry): number {
+  return Math.min(leastOf(entry), leastGrant({ ...entry.guest, neededMebibytes: undefined }))
 }
 
 function wantedBy(entry: Entry): number {

@@ -13,6 +13,8 @@ export interface GuestSize {
   readonly survive?: 'memory' | 'disk' | 'restart' | undefined
   /** If it is below `memoryMebibytes`, that size is a ceiling, and this much is always reserved. */
   readonly memoryFloorMebibytes?: number | undefined
+  /** True if the hosts of a guest without replicated memory keep it within its grant. */
+  readonly hasColdCeiling?: boolean | undefined
   /** What a guest with a ceiling has lately needed, with a margin. Absent until it has booted. */
   readonly neededMebibytes?: number | undefined
   /** Absent for a guest that is only planned. */
@@ -75,10 +77,31 @@ export function isGuessed(guest: Partial<GuestSize>): boolean {
   return memoryFloorMebibytes < memoryMebibytes
 }
 
-/** Returns true if the guest's size is a ceiling. That needs a balloon and replicated memory. */
+/** Returns true if the guest boots again after a failure, so that its standbys only wait. */
+export function isCold({ survive = 'memory' }: Partial<GuestSize>): boolean {
+  return survive !== 'memory'
+}
+
+/** Returns true if the guest's size is a ceiling. That needs a balloon, and hosts that drive it. */
 export function isElastic(guest: Partial<GuestSize>): boolean {
-  const hasBalloon = guest.hardware === undefined || guest.hardware.deviceVersion === 2
-  return isGuessed(guest) && (guest.survive ?? 'memory') === 'memory' && hasBalloon
+  const { hardware, hasColdCeiling = false } = guest
+  const isDriven = hardware?.deviceVersion === 2 && (hasColdCeiling || !isCold(guest))
+  return isGuessed(guest) && (hardware === undefined || isDriven)
+}
+
+/**
+ * Returns the guest with `hasColdCeiling` if it can have that, and without it otherwise. Huge pages
+ * are all allocated at boot.
+ *
+ * @param mayGain - true if a guest that lacks it may get it now, which needs a boot
+ */
+export function withColdCeiling<
+  Guest extends GuestSize & { readonly tuning?: { readonly hugePages?: unknown } | undefined },
+>(guest: Guest, mayGain: boolean): Guest {
+  const { hasColdCeiling: had = false, tuning } = guest
+  const isPossible = isCold(guest) && isElastic({ ...guest, hasColdCeiling: true })
+  const has = isPossible && !tuning?.hugePages && (had || mayGain)
+  return has === had ? guest : { ...guest, hasColdCeiling: has || undefined }
 }
 
 /** Returns the MiB of its RAM that are reserved for a guest with a ceiling. */
@@ -103,14 +126,12 @@ export function memoryNeeded(guestMebibytes: number, role: HostRole): number {
 }
 
 /**
- * Returns the MiB that a host reserves for a VM. If its memory is not replicated, each host
- * reserves only enough to boot it. A guest with a ceiling reserves the same in both roles, so that
- * a takeover needs no more.
+ * Returns the MiB that a host reserves for a VM. A guest with a ceiling reserves the same in both
+ * roles, so that a takeover needs no more. Any other reserves only its size if it is cold.
  */
 export function memoryFor(guest: GuestSize, role: HostRole): number {
   if (isElastic(guest)) return leastGrant(guest) + overheadOf(guest)
-  const { memoryMebibytes, survive = 'memory' } = guest
-  return survive === 'memory' ? memoryNeeded(memoryMebibytes, role) : memoryMebibytes
+  return isCold(guest) ? guest.memoryMebibytes : memoryNeeded(guest.memoryMebibytes, role)
 }
 
 /** Returns the largest guest that fits, in MiB. It is the inverse of {@link memoryNeeded}. */

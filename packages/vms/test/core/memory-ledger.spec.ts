@@ -85,6 +85,19 @@ it('asks for caches back and grants nothing more once other programs grow', () =
   expect(ledger.claim('one', growing)?.grantedMebibytes).toBe(320)
 })
 
+it('keeps only the need of a waiting guest, and boots it with that on a full machine', () => {
+  const cold = { ...guestOf('cold'), survive: 'disk', neededMebibytes: 288 } as const
+  const ledger = ledgerOf([{ ...cold, isWaiting: true }, guestOf('one')], 1_664)
+  const running = { ...BOOT, heldMebibytes: 576, neededMebibytes: 1_024 }
+  expect(ledger.claim('one', running)?.grantedMebibytes).toBe(576)
+  expect([ledger.outdated(), ledger.neededBy('cold')]).toEqual([[], undefined])
+  ledger.setGuests([{ ...cold, isWaiting: false }, guestOf('one')])
+  expect(ledger.claim('cold', { ...BOOT, neededMebibytes: 512 })).toMatchObject({
+    grantedMebibytes: 288,
+    shareMebibytes: 512,
+  })
+})
+
 it('gives a guest all of its size once that is named', () => {
   const ledger = ledgerOf([guestOf('one')], 1_200)
   expect(ledger.claim('one', BOOT)?.grantedMebibytes).toBe(512)

@@ -43,6 +43,8 @@ it.each<[RunState, number]>([
   expect(memoryTaken('a' as NodeId, [vm])).toBe(mebibytes)
 })
 
+const COLD = { survive: 'disk', hardware: { deviceVersion: 2 } } as const
+
 it.each([
   ['before its boot', {}, 512 + 144],
   ['that is idle', { neededMebibytes: 288 }, 288 + 144],
@@ -50,7 +52,9 @@ it.each([
   ['below its floor', { neededMebibytes: 128 }, 256 + 144],
   ['whose size is named', { memoryFloorMebibytes: 1_024 }, 2_253],
   ['without a balloon', { hardware: {} }, 2_253],
-  ['without replicated memory', { survive: 'disk' }, 1_024],
+  ['that is cold', { ...COLD, hasColdCeiling: true, neededMebibytes: 288 }, 288 + 144],
+  ['that is cold and only planned', { survive: 'restart' }, 512 + 144],
+  ['that is cold, from an earlier release', COLD, 1_024],
 ] as const)('reserves for a guessed guest %s', (_, fields, mebibytes) => {
   const hosts = ['a' as NodeId]
   const vm = { memoryMebibytes: 1_024, memoryFloorMebibytes: 256, hosts, ...fields }

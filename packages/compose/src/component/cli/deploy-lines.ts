@@ -3,6 +3,7 @@
  */
 import { memoryFor } from '@mycelium/vms/cli'
 import { isElastic, linkLines } from '@mycelium/vms/core'
+import { publishedPortsOf } from '../../core/lan-ports.ts'
 import type { ProjectSource } from '../../core/project-source.ts'
 import type { GuestSettings, Selection } from '../../core/read/select-model.ts'
 import { type Survival, SURVIVAL_COSTS, SURVIVALS } from '../../core/read/survival-costs.ts'
@@ -78,9 +79,7 @@ export function summaryLines(summary: Summary, changes: readonly string[] = []):
   const { services, ports, paths, archives, fileCount, contentBytes, passwords, registries } =
     summary
   const described = services.map(({ name, image, isBuilt }) => {
-    const own = ports
-      .filter(({ service }) => service === name)
-      .map(({ address, port, protocol }) => `${address ? `${address}:` : ''}${port}/${protocol}`)
+    const own = publishedPortsOf(ports.filter(({ service }) => service === name))
     const origin = isBuilt ? 'built in the guest' : image
     return `${name}: ${origin}${own.length > 0 ? `, on ${listed(own)}` : ''}`
   })
@@ -127,12 +126,13 @@ export function choiceLines(
   settings: Settings,
   shown: 'all' | 'chosen',
   guess: { readonly names: readonly string[]; readonly flag: string },
-  found?: Pick<Result<'project.plan'>, 'hosts' | 'link' | 'siteDelay'>,
+  found?: Pick<Result<'project.plan'>, 'hosts' | 'link' | 'siteDelay' | 'lacksCeiling'>,
 ): string[] {
   const { survive, memoryMebibytes, cpus, diskMebibytes, backups: standbyCount } = settings
-  const { memoryFloorMebibytes } = settings
   const describe = (one: Survival): string[] => {
     const { outcome, traffic, waiting } = SURVIVAL_COSTS[one]
+    const awaitsUpdate = one === survive && found?.lacksCeiling === true
+    const memoryFloorMebibytes = awaitsUpdate ? undefined : settings.memoryFloorMebibytes
     const guest = { memoryMebibytes, memoryFloorMebibytes, survive: one }
     const [active, standby] = [memoryFor(guest, 'active'), memoryFor(guest, 'backup')]
     const emulated = memoryFor({ ...guest, accelerator: 'tcg' }, 'active')
@@ -142,6 +142,7 @@ export function choiceLines(
         ? `  memory:  each host reserves ${active} MiB (${emulated} without KVM), ` +
           'and later what the guest needs'
         : `  memory:  up to ${active} MiB on the active host, ${standby} MiB reserved on a standby`,
+      ...(awaitsUpdate ? ['           after an update, only what the guest needs'] : []),
       `  traffic: ${traffic}`,
       `  latency: ${waiting}`,
     ]

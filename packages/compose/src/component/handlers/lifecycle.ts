@@ -114,7 +114,7 @@ async function updateParts(
     const vm = await guestOf(context, record, call)
     const memoryFloorMebibytes = floorAfterUpdate(vm)
     const floor = memoryFloorMebibytes && { memoryFloorMebibytes }
-    const { isRestarted } = await context
+    const { isRestarted, vm: renewed } = await context
       .call('vm.change', { name, renewSystem: true, ...floor }, call)
       .catch((error: unknown) => {
         if (error instanceof Error && codeOf(error) === 'ERR_IMAGES_GUEST')
@@ -123,7 +123,8 @@ async function updateParts(
       })
     if (isRestarted) changes.push('the guest has a newer system or newer devices')
     const size = vm.memoryMebibytes
-    if (floor) changes.push(`its ${size} MiB are now a ceiling; --memory ${size} reserves them all`)
+    if ((floor || vm.lacksCeiling) && !renewed.lacksCeiling)
+      changes.push(`its ${size} MiB are now a ceiling; --memory ${size} reserves them all`)
   }
   const inEngine = <Answer>(work: (engine: ProjectEngine) => Promise<Answer>): Promise<Answer> =>
     withEngineRetries(context, record, call, (engine) => {

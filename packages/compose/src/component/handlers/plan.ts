@@ -88,7 +88,8 @@ export async function plan(
     siteDelay,
   } = await survey(context, input, call)
   const isNew = vm === undefined || record.stage === 'new'
-  const costs = { hashPauseMs, emulationCost, link, siteDelay }
+  const lacksCeiling = (vm?.survive ?? 'memory') === settings.survive ? vm?.lacksCeiling : undefined
+  const costs = { hashPauseMs, emulationCost, link, siteDelay, lacksCeiling }
   const known = { isNew, settings, hosts, lacks, noWayOut, changes, warnings, ...costs }
   if (isNew || lacks.length > 0) return known
   if (vm.state === 'running') {

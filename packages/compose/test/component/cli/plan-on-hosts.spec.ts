@@ -83,6 +83,25 @@ it('an obstacle that passes during the plan is not blamed on the mode', async ()
   })
 })
 
+it.each([
+  [undefined, /memory: {2}each host reserves 656 MiB/],
+  [true, /1024 MiB reserved on a standby\n +after an update, only what the guest needs/],
+])(
+  'a plan for --survive disk says what is reserved, if it lacks a ceiling: %s',
+  async (lacksCeiling, text) => {
+    const model = { services: { web: { image: 'nginx' } } }
+    const empty = { ports: [], files: [], archives: [], passwords: [], logins: [] }
+    const project = { source: { name: 'shop', model, environment: {}, ...empty }, findings: [] }
+    const wishes = { survive: 'disk' } as const
+    const answer = { isNew: false, hosts: [], lacks: [], changes: [], lacksCeiling }
+    const { lines } = await makePlan(project as unknown as ReadProject, {
+      ...{ wishes, isOnlyPlan: false },
+      askNode: (defaults) => Promise.resolve({ ...answer, settings: { ...defaults, ...wishes } }),
+    })
+    expect(lines.join('\n')).toMatch(text)
+  },
+)
+
 it('a plan says what a card on the LAN opens', async () => {
   const model = {
     services: { web: { image: 'nginx', network_mode: 'host' }, db: { image: 'redis' } },

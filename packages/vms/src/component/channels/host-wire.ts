@@ -70,6 +70,8 @@ const hostState = z.object({
   hungQemuPid: z.int().optional(),
   /** True while the guest is paused because its lease is late. */
   isLeaseLate: z.boolean().optional(),
+  /** True once a standby without memory has got the lease. It is `active` only after the boot. */
+  isBooting: z.boolean().optional(),
   /** Set while the guest waits for the memory to boot, or is paused for passing its grant. */
   memory: z.enum(['awaited', 'exceeded']).optional(),
   /** A port that it has picked because all of `portRange` were taken. */
@@ -171,6 +173,7 @@ const setup = z.object({
   firmware: z.enum(FIRMWARES).exactOptional(),
   ...deviceFields(),
   seed: z.object({ name: z.string(), ...cloudFields() }).exactOptional(),
+  hasColdCeiling: z.boolean().exactOptional(),
   scratch: z.object({ folder: z.string(), sizeBytes: z.int() }).exactOptional(),
   shutdownSeconds: z.int().exactOptional(),
   shape: z.int().exactOptional(),

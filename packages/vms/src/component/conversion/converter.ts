@@ -13,6 +13,7 @@ import {
   survivalOf,
 } from '../../core/conversion.ts'
 import { withLargerDisk } from '../../core/disk-growth.ts'
+import { withColdCeiling } from '../../core/vm-memory.ts'
 import type { CommandInput, CommandResult } from '../commands.ts'
 import { versionOf, type VmDefinition } from '../definition.ts'
 import { checkHosts, prepareGrowth, vmChange } from '../handlers/change.ts'
@@ -38,7 +39,10 @@ interface Extras {
   readonly diskBytes: number
   readonly image: VmDefinition['image']
   /** These apply only to the new mode, for which the hosts were checked. */
-  readonly machine: Pick<VmDefinition, 'memoryMebibytes' | 'cpus' | 'accelerator' | 'hardware'>
+  readonly machine: Pick<
+    VmDefinition,
+    'memoryMebibytes' | 'cpus' | 'accelerator' | 'hardware' | 'hasColdCeiling'
+  >
 }
 
 /** Handles `vm.change`. It converts the VM if that is asked for, or undoes a former attempt. */
@@ -122,7 +126,9 @@ async function prepare(
   // The platform changes together with the mode. Otherwise a host with another CPU would be unfit
   // until the next boot, and be removed with its copy of the disk.
   const { accelerator, hardware } = { ...vm, ...(await planBoot(vms, converted)) }
-  const machine = { ...size, accelerator, ...(hardware && { hardware }) }
+  const platform = { accelerator, ...(hardware && { hardware }) }
+  const { hasColdCeiling } = withColdCeiling({ ...converted, ...platform }, vms.mayHaveCeilings)
+  const machine = { ...size, ...platform, hasColdCeiling }
   await checkHosts(vms, vm, { ...converted, ...machine })
   // Only the guest moves its volumes, and the system of an earlier release cannot.
   const image = movesVolumes ? (await vms.images.findSystem('compose', { signal })).ref : vm.image

@@ -3,12 +3,14 @@ import { type Finding, isReachable } from '@mycelium/component'
 import { measureMemory } from '@mycelium/fabric'
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { MemoryClaim, MemoryGrant } from '../../core/memory-claims.ts'
-import { type GuestUse, MemoryLedger } from '../../core/memory-ledger.ts'
-import { isElastic } from '../../core/vm-memory.ts'
+import { type GuestUse, type LedgerGuest, MemoryLedger } from '../../core/memory-ledger.ts'
+import { isCold, isElastic } from '../../core/vm-memory.ts'
+import type { HostState } from '../channels/host-wire.ts'
 import type { VmDefinition } from '../definition.ts'
 import { FINDINGS } from '../findings.ts'
 import { measureGuest } from '../load/reporter.ts'
 import type { VmManagerDeps } from '../manager/context.ts'
+import type { Placement } from '../placement/placement.ts'
 import type { LocalHosts } from '../reconciler/local-hosts.ts'
 import { memoryDetails } from './offers.ts'
 import { shieldFromOomKiller } from './oom-score.ts'
@@ -25,6 +27,7 @@ const DRIFT_MEBIBYTES = 32
 export class LocalGrants implements Disposable {
   readonly #deps: VmManagerDeps
   readonly #hosts: LocalHosts
+  readonly #placement: Pick<Placement, 'withNeed'>
   readonly #ledger: MemoryLedger
   readonly #served: readonly Disposable[]
   /** The VMs in the ledger. */
@@ -38,7 +41,8 @@ export class LocalGrants implements Disposable {
   #timer: { readonly at: MonotonicMs; readonly cancel: () => void } | undefined
   #isStopped = false
 
-  constructor(deps: VmManagerDeps, hosts: LocalHosts) {
+  constructor(deps: VmManagerDeps, hosts: LocalHosts, placement: Pick<Placement, 'withNeed'>) {
+    this.#placement = placement
     this.#deps = deps
     this.#hosts = hosts
     this.#ledger = new MemoryLedger(deps.membership.node)
@@ -74,19 +78,16 @@ export class LocalGrants implements Disposable {
     const isSame = vms.length === this.#vms.length && vms.every((vm) => this.#vms.includes(vm))
     this.#inherited = new Set(vms.flatMap(({ id }) => (inherited.has(id) ? id : [])))
     this.#vms = vms
-    this.#ledger.setGuests(
-      vms.map((vm) => ({
-        ...vm,
-        role: this.#hosts.get(vm.name)?.state.role === 'active' ? 'active' : 'backup',
-        isInherited: inherited.has(vm.id),
-      })),
-    )
+    this.#setGuests()
     if (isSame) return
     if (vms.length > 0) shieldFromOomKiller('daemon')
     this.#checkIn(SOON_MS)
   }
 
-  /** Sends a claim of a guest that runs here to all of its hosts. Never rejects. */
+  /**
+   * Sends a claim of a guest that runs here to all hosts that keep its memory. A cold guest asks
+   * only this one, so that its boot never waits for a host that has failed. Never rejects.
+   */
   async relay(name: string, claim: MemoryClaim): Promise<[NodeId, MemoryGrant][]> {
     await this.#surveyed
     const vm = this.#vms.find((one) => one.name === name)
@@ -113,8 +114,22 @@ export class LocalGrants implements Disposable {
     this.reconcile(this.#latest)
   }
 
-  #reachableHosts({ hosts }: VmDefinition): NodeId[] {
-    const others = hosts.filter((node) => isReachable(this.#deps, node))
+  #setGuests(): void {
+    const guests = this.#vms.map((vm): LedgerGuest => {
+      const state = this.#hosts.get(vm.name)?.state
+      return {
+        ...(vm.hasColdCeiling ? this.#placement.withNeed(vm) : vm),
+        id: vm.id,
+        role: state?.role === 'active' ? 'active' : 'backup',
+        isInherited: this.#inherited?.has(vm.id) === true,
+        isWaiting: state && isWaiting(state),
+      }
+    })
+    this.#ledger.setGuests(guests)
+  }
+
+  #reachableHosts(vm: VmDefinition): NodeId[] {
+    const others = isCold(vm) ? [] : vm.hosts.filter((node) => isReachable(this.#deps, node))
     return [...new Set([this.#deps.membership.node, ...others])]
   }
 
@@ -122,6 +137,7 @@ export class LocalGrants implements Disposable {
     const { clock, membership } = this.#deps
     const isHost = this.#vms.some((vm) => vm.id === id && vm.hosts.includes(from))
     if (!isHost && from !== membership.node) return undefined
+    this.#setGuests()
     if (clock.now() >= this.#measuredAt + SOON_MS) this.#measure()
     this.#checkIn(SOON_MS)
     return this.#ledger.claim(id, claim)
@@ -137,6 +153,7 @@ export class LocalGrants implements Disposable {
 
   #check(): void {
     this.#timer = undefined
+    this.#setGuests()
     this.#measure()
     const needs = this.#vms.flatMap((vm) => {
       const needed = isElastic(vm) ? this.#ledger.neededBy(vm.id) : undefined
@@ -171,4 +188,10 @@ export class LocalGrants implements Disposable {
   #isEachMeasured(): boolean {
     return this.#vms.every(({ id }) => this.#guests?.uses.has(id))
   }
+}
+
+/** Returns whether a host process lacks the lease, or undefined if it has not said so yet. */
+function isWaiting({ role, isBooting }: HostState): boolean | undefined {
+  if (role === 'starting') return undefined
+  return role === 'ended' || (role === 'backup' && isBooting !== true)
 }

@@ -17,4 +17,5 @@ export const memoryGrant = z.object({
   grantedMebibytes: amount,
   shareMebibytes: z.int().min(1),
   burstMebibytes: z.int().min(1),
+  formerMebibytes: amount.optional(),
 })

@@ -6,7 +6,7 @@ import { checkPrivate } from '@mycelium/lan'
 import type { CommandInput, CommandResult } from '../commands.ts'
 import { diskBytesOf, withLargerDisk } from '../../core/disk-growth.ts'
 import { describeLack, hasRoom } from '../../core/plan-vm-hosts.ts'
-import { memoryFor } from '../../core/vm-memory.ts'
+import { memoryFor, withColdCeiling } from '../../core/vm-memory.ts'
 import { isAppliance, type VmDefinition, withVersion } from '../definition.ts'
 import { withPowerCut } from '../describe.ts'
 import { definitionOf, describeNow, startAgain, stoppedOn } from './lifecycle.ts'
@@ -55,8 +55,10 @@ export async function vmChange(
   const isRenewed = renewSystem === true || (lan?.lanMac !== undefined && before.hasSystemDisk)
   const finding = { ...options, ...(renewSystem && { renew: true as const }) }
   const system = isRenewed ? (await vms.images.findSystem(before.image.name, finding)).ref : given
-  const apply = (vm: VmDefinition): VmDefinition =>
-    withChanges({ ...(isRenewed ? vms.withNewDevices(vm) : vm), ...lan }, input, system)
+  const apply = (vm: VmDefinition): VmDefinition => {
+    const changed = withChanges({ ...vm, ...lan }, input, system)
+    return isRenewed ? vms.withNewDevices(changed) : changed
+  }
   await checkChange(vms, before, apply(before))
   // This refuses if no host answers, since the guest may be serving behind a partition.
   if (!before.belongsTo) await vms.survey.isEnded(await vms.leases.lastGrant(name))
@@ -124,7 +126,7 @@ export function withChanges(
   const unlessEmpty = <T extends object>(all: T) => (Object.keys(all).length > 0 ? all : undefined)
   const isResized = memoryMebibytes !== vm.memoryMebibytes && vm.memoryFloorMebibytes !== undefined
   const memoryFloorMebibytes = input.memoryFloorMebibytes ?? (isResized && memoryMebibytes)
-  return {
+  const changed = {
     ...{ ...grown, ports, memoryMebibytes, cpus, image },
     ...(memoryFloorMebibytes && { memoryFloorMebibytes }),
     ...(grown !== vm && vm.disk && !vm.firmware && !vm.hasSystemDisk && { growsRoot: true }),
@@ -134,6 +136,7 @@ export function withChanges(
     ...(tuning && { tuning: unlessEmpty(tuning) }),
     ...(input.connect && { isIsolated: undefined }),
   }
+  return withColdCeiling(changed, false)
 }
 
 /** Returns the settings that take effect only at boot. */
@@ -144,8 +147,10 @@ function shapeOf(vm: VmDefinition): unknown[] {
   return [...devices, vm.hardware?.deviceVersion, vm.image.digest, vm.isIsolated, pacing, tuning]
 }
 
+/** A running guest can lose its ceiling, since it then only gets all of its memory. */
 const isReshaped = (before: VmDefinition, vm: VmDefinition): boolean =>
-  !isDeepStrictEqual(shapeOf(before), shapeOf(vm))
+  !isDeepStrictEqual(shapeOf(before), shapeOf(vm)) ||
+  (vm.hasColdCeiling === true && !before.hasColdCeiling)
 const isRetuned = (before: VmDefinition, vm: VmDefinition): boolean =>
   !isDeepStrictEqual(before.tuning, vm.tuning)
 

@@ -10,7 +10,7 @@ import type { CommandInput, CommandResult } from '../commands.ts'
 import { describeMissingPasst } from '../../core/missing-passt.ts'
 import { describeLack, whyNotNew } from '../../core/plan-vm-hosts.ts'
 import { whyReserved } from '../../core/reserved-names.ts'
-import { isElastic } from '../../core/vm-memory.ts'
+import { isElastic, withColdCeiling } from '../../core/vm-memory.ts'
 import { versionOf, type VmDefinition } from '../definition.ts'
 import { unableOf } from '../describe.ts'
 import { planPlatform, type PlatformPlan } from '../placement/fit-hosts.ts'
@@ -356,14 +356,19 @@ async function platformFor(
   }
   const request = { hosts: [], backups, ...size, tuning, lost: new Set<NodeId>() }
   const namesGic = vms.placement.isReadByAll(5)
-  const wishes = { architecture: hostArchitecture(), accelerator, cpus, namesGic }
+  const enablesAvx = vms.mayEnableAvx
+  const wishes = { architecture: hostArchitecture(), accelerator, cpus, namesGic, enablesAvx }
   const plan = planPlatform(known, wishes, request)
   const fit = plan?.candidates.filter((one) => whyNotNew(one) === undefined) ?? []
   if (plan === undefined || fit.length === 0) {
     const reasons = plan?.candidates.map((one) => `${one.node}: ${whyNotNew(one)}`) ?? ['no KVM']
     throw new NotReadyError(`no node can run it (${reasons.join('; ')})`)
   }
-  if (isElastic(size) && !vms.mayHaveNewDevices({ hosts: [...plan.hosts], gateways: [] }))
+  const renewed = { ...size, tuning, hardware: { deviceVersion: 2 } }
+  const mayHaveCeiling = (): boolean =>
+    vms.mayHaveNewDevices({ hosts: [...plan.hosts], gateways: [] }) &&
+    isElastic(withColdCeiling(renewed, vms.mayHaveCeilings))
+  if (isElastic(size) && !mayHaveCeiling())
     return await platformFor(vms, { ...input, memoryFloorMebibytes: undefined }, options)
   if (plan.hosts.length >= Math.min(request.backups + 1, fit.length)) return plan
   const lack = { ...request, accelerator: plan.platform.accelerator, candidates: fit }

@@ -9,11 +9,12 @@ import { readThreadTimes } from '@mycelium/interface/system'
 import { askForDisk } from '../volume/ask-for-disk.ts'
 import { awaitBootTurn, type GuestRole } from './guest-role.ts'
 import type { LeaseRelease } from './lease-release.ts'
+import { MemoryGovernor } from './memory-governor.ts'
 
 /** Runs a guest on its volume, or waits as a standby to boot it from there. */
 export const hostWithDisk: GuestRole = async (
   deps,
-  { vm, setup, near, reporter, leaseRelease, adopt, turns, daemonPid },
+  { vm, setup, near, reporter, leaseRelease, adopt, turns, daemonPid, tell },
 ) => {
   const { id, self, isFirst, ttlMs, bootEpoch } = setup
   const hasStandby = (): boolean => leaseRelease.heirs.length > 0
@@ -28,8 +29,10 @@ export const hostWithDisk: GuestRole = async (
     if (request.resume === undefined) await awaitBootTurn({ turns, reporter }, request.signal)
     return await askForDisk(asking, { vm, id, ttlMs }, request)
   }
+  const beforeBoot: MemoryGovernor['beforeBoot'] = (balloon, signal) =>
+    governor.beforeBoot(balloon, signal)
   await using host = createBootingHost(
-    { ...deps, watchHost: hostWatchOver(leaseRelease, deps.watchPeer), attachDisk },
+    { ...deps, watchHost: hostWatchOver(leaseRelease, deps.watchPeer), attachDisk, beforeBoot },
     {
       vm,
       self,
@@ -40,9 +43,11 @@ export const hostWithDisk: GuestRole = async (
       prefersRunner: setup.scratch !== undefined,
     },
   )
-  adopt({ host, hasStandby })
+  using governor = new MemoryGovernor({ clock: deps.clock, host, reporter, tell }, setup)
+  adopt({ host, governor, hasStandby })
   reporter.listen(host)
   host.addEventListener('lease', ({ detail: { at: grantedAt } }) => {
+    reporter.boots()
     host.addEventListener('machine', () =>
       reporter.booted({ grantedAt, runningAt: deps.clock.now() }),
     )

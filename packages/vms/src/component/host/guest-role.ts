@@ -44,7 +44,7 @@ export interface HostedGuest {
         'setPeers' | 'setLeaseRequired' | 'setMaxDelay' | 'snapshots' | 'scrubDisk'
       >
     >
-  /** Chooses its standbys and sizes its balloon. Absent if its memory is not replicated. */
+  /** Sizes its balloon, and chooses the standbys that get its memory. */
   readonly governor?: MemoryGovernor
   /** Returns true if another host could take over. */
   readonly hasStandby: () => boolean
@@ -104,6 +104,7 @@ export async function machineOf(
     vcpus: cpus,
     guest: { kernelPath, initrdPath },
     ...{ kernelArguments, firmware, diskBus },
+    hasCeiling: setup.hasColdCeiling === true,
     memoryBytes: memoryMebibytes * 2 ** 20,
     leaseSocket,
     // QEMU has asked for transparent huge pages by then, so all of the memory gets them at once.

@@ -16,7 +16,9 @@ const GONE: ReadonlySet<string> = new Set(['ERR_ENDOPHYTE_QMP_LOST', 'ERR_ENDOPH
 
 export interface MemoryGovernorDeps {
   readonly clock: Clock
-  readonly host: Pick<EndophyteHost, 'addEventListener' | 'ended' | 'memory' | 'setPeers'>
+  /** The host of a cold guest has no `setPeers`, since its standbys hold nothing. */
+  readonly host: Pick<EndophyteHost, 'addEventListener' | 'memory'> &
+    Partial<Pick<EndophyteHost, 'setPeers'>>
   readonly reporter: Pick<StateReporter, 'lacksMemory' | 'says'>
   /** Returns false if there is no daemon to tell. */
   readonly tell: (message: FromHost) => boolean
@@ -35,7 +37,7 @@ interface Term {
   pending?: number | undefined
 }
 
-export class MemoryGovernor {
+export class MemoryGovernor implements Disposable {
   readonly #deps: MemoryGovernorDeps
   readonly #setup: Pick<HostSetup, 'self' | 'memoryMebibytes'>
   #situation: Situation = { peers: [], connected: [] }
@@ -62,7 +64,7 @@ export class MemoryGovernor {
       this.setSituation(this.#situation)
     })
     // The host has not begun to connect its standbys at this event.
-    host.addEventListener('tracker', () => {
+    host.addEventListener(host.setPeers ? 'tracker' : 'machine', () => {
       this.#memory = host.memory()
       this.setSituation(this.#situation)
     })
@@ -78,7 +80,10 @@ export class MemoryGovernor {
       this.#term?.grant.lost(id)
       queueMicrotask(() => this.review())
     })
-    void host.ended.then(() => this.#end())
+  }
+
+  [Symbol.dispose](): void {
+    this.#end()
   }
 
   get isBootWaiting(): boolean {
@@ -90,7 +95,7 @@ export class MemoryGovernor {
     const balloon = this.#memory?.balloon
     const term = this.#term ?? (balloon && this.#begin(balloon, false))
     if (term) return this.review()
-    this.#deps.host.setPeers(situation.peers)
+    this.#deps.host.setPeers?.(situation.peers)
   }
 
   /** Resolves when this machine has granted the memory for a boot, and the balloon has the rest. */
@@ -122,7 +127,7 @@ export class MemoryGovernor {
     if (claim && (claim.serial !== term.pending || claim.epoch !== this.#epoch)) return
     term.pending = undefined
     const { peers, connected } = this.#situation
-    const reachable = peers.filter((node) => connected.includes(node))
+    const reachable = this.#deps.host.setPeers ? peers.filter((one) => connected.includes(one)) : []
     const inSync = this.#inSync
     term.grant.answered(new Map(grants), { inSync, reachable }, this.#deps.clock.now())
     // A standby that lacks the new grant must be gone before the balloon deflates.
@@ -223,7 +228,7 @@ export class MemoryGovernor {
     const applied = [memory !== undefined, ...Object.values(limits), ...peers].join()
     if (applied === this.#applied) return
     this.#applied = applied
-    host.setPeers(peers)
+    host.setPeers?.(peers)
     if (memory === undefined) return
     memory.limit(limits)
     reporter.lacksMemory(isPaused ? 'exceeded' : undefined)

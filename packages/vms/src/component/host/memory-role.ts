@@ -70,6 +70,7 @@ async function runRole(
   host.addEventListener('stayed', () => copyTurns.left())
   host.addEventListener('in-sync', ({ detail }) => copyTurns.inSync(detail.members))
   const governor = new MemoryGovernor({ clock: deps.clock, host, reporter, tell }, setup)
+  void host.ended.then(() => governor[Symbol.dispose]())
   adopt({
     host,
     governor,

@@ -66,6 +66,11 @@ export class StateReporter {
     this.#change({ role, text: role === 'active' ? 'runs it' : 'waits' })
   }
 
+  /** Reports that this standby has got the lease, and will boot the guest. */
+  boots(): void {
+    this.#change({ isBooting: true })
+  }
+
   /** Reports that this standby has booted the guest. */
   booted(boot: NonNullable<HostState['boot']>): void {
     this.#change({ role: 'active', boot })

@@ -61,6 +61,7 @@ export function detailsOf(abilities: HostAbilities): ServiceDetails {
     givesOwnCpu: [],
     takesMaxDelay: [],
     reportsLoad: [],
+    keepsColdCeilings: [],
     architecture: [architecture],
     machineTypes,
     ...(kvm && { kvmMaker: [kvm.maker], kvmFeatures: kvm.features }),

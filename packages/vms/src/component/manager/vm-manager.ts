@@ -1,6 +1,12 @@
 import { rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type Finding, isDrained, isReachable, NotReadyError } from '@mycelium/component'
+import {
+  type Finding,
+  isDrained,
+  isReachable,
+  mayWriteFormat,
+  NotReadyError,
+} from '@mycelium/component'
 import { VMS_MAX } from '@mycelium/gateway'
 import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
@@ -38,7 +44,12 @@ import type { ImageManager } from '../images/image-manager.ts'
 import { LocalHosts } from '../reconciler/local-hosts.ts'
 import { HostRepair } from '../reconciler/repair.ts'
 import { MergedChannels } from '../channels/merged-channels.ts'
-import { mayHaveNewDevices, planLanMac, withNewDevices } from '../placement/new-formats.ts'
+import {
+  mayHaveColdCeilings,
+  mayHaveNewDevices,
+  planLanMac,
+  withNewDevices,
+} from '../placement/new-formats.ts'
 import { Placement, type VmToPlace } from '../placement/placement.ts'
 import { screenPurpose, snapshotsPurpose } from '../channels/purposes.ts'
 import { IdleDisks } from '../snapshots/idle-disks.ts'
@@ -185,9 +196,19 @@ export class VmManager implements AsyncDisposable {
     return withNewDevices({ ...this.#deps, placement: this.placement }, vm)
   }
 
+  /** See {@link mayHaveColdCeilings}. */
+  get mayHaveCeilings(): boolean {
+    return mayHaveColdCeilings(this.#deps)
+  }
+
   /** See {@link mayHaveNewDevices}. */
   mayHaveNewDevices(vm: Pick<VmDefinition, 'hosts' | 'gateways'>): boolean {
     return mayHaveNewDevices({ ...this.#deps, placement: this.placement }, vm)
+  }
+
+  /** Whether a guest under KVM may get AVX. A release without it would find all hosts unfit. */
+  get mayEnableAvx(): boolean {
+    return mayWriteFormat(this.#deps, 'vm-cpu', 1)
   }
 
   /** See {@link planLanMac}. */
@@ -243,7 +264,7 @@ export class VmManager implements AsyncDisposable {
     const keepAlive = (this.#keepAlive = this.#startKeepAlive())
     const hosts = this.#createHosts(definitions, keepAlive, changed)
     this.#hosts = this.#ends.use(hosts)
-    const grants = this.#ends.use(new LocalGrants(this.#deps, hosts))
+    const grants = this.#ends.use(new LocalGrants(this.#deps, hosts, this.placement))
     this.#grants = grants
     this.#deps.hosting.hosts = hosts.byVm
     this.#ends.defer(async () => {

@@ -1,9 +1,10 @@
 /** Decides when a VM may get what an older release could not read or run. */
-import { isReachable, type NodeContext, NotReadyError } from '@mycelium/component'
+import { isReachable, mayWriteFormat, type NodeContext, NotReadyError } from '@mycelium/component'
 import { publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { lanMacOf } from '@mycelium/lan'
 import type { PrimaryState } from '@mycelium/spores/component'
+import { withColdCeiling } from '../../core/vm-memory.ts'
 import { type VmDefinition, withVersion } from '../definition.ts'
 import type { Placement } from './placement.ts'
 
@@ -39,7 +40,7 @@ export function isReadForGood(
 }
 
 type DeviceDeps = Deps<'haveOffloads'> & {
-  readonly directory: Pick<PrimaryState['directory'], 'node'>
+  readonly directory: PrimaryState['directory']
 }
 
 /** A full node that is neither host nor gateway does not say what it reads, but manages the VM. */
@@ -56,10 +57,16 @@ export function mayHaveNewDevices(deps: DeviceDeps, vm: Nodes): boolean {
   return deps.placement.haveOffloads(vm.hosts) && isReadForGood(deps, vm, NEW_DEVICES_VERSION)
 }
 
-/** Gives a VM that is about to boot the newest devices, if it may have them. */
+/** Returns true if a guest with `survive` may get a ceiling, which earlier releases ignore. */
+export function mayHaveColdCeilings(deps: Parameters<typeof mayWriteFormat>[0]): boolean {
+  return mayWriteFormat(deps, 'vm-cold-ceiling', 1)
+}
+
+/** Gives a VM that is about to boot the newest devices and a ceiling, if it may have them. */
 export function withNewDevices(deps: DeviceDeps, vm: VmDefinition): VmDefinition {
   if (vm.hardware === undefined || !mayHaveNewDevices(deps, vm)) return vm
-  return withVersion({ ...vm, hardware: { ...vm.hardware, deviceVersion: 2 } })
+  const renewed = withVersion({ ...vm, hardware: { ...vm.hardware, deviceVersion: 2 } })
+  return withColdCeiling(renewed, mayHaveColdCeilings(deps))
 }
 
 /**

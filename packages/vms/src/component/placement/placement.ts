@@ -212,7 +212,9 @@ export class Placement {
     const demoted = offersOf(VMS_SERVICE).filter(({ details }) => details?.['demoted'])
     const version = Math.max(vm.rules?.require ? 8 : 0, vm.version ?? 0)
     const outdated = offersOf(VMS_SERVICE).filter(
-      ({ details }) => (version === 6 || version >= 8) && !readsVersion(details, version),
+      ({ details }) =>
+        ((version === 6 || version >= 8) && !readsVersion(details, version)) ||
+        (vm.hasColdCeiling === true && !details?.['keepsColdCeilings']),
     )
     const naming = offersOf(VMS_SERVICE).filter(({ details }) => !details?.['givesOwnCpu'])
     const labels = this.#deps.labels?.()

@@ -39,6 +39,7 @@ export function setupOf(
     ...(vm.tuning && { tuning: vm.tuning }),
     ...(vm.privatePorts && { ownPorts: vm.privatePorts }),
     ...(survive && { survive: 'disk' }),
+    ...(vm.hasColdCeiling && { hasColdCeiling: true }),
     ...(network && { mac: network.mac }),
     ...(vm.lanMac && { lanMac: vm.lanMac }),
     ...(disk && { disk: { ...disk, ...diskContentOf(vm, image) } }),

@@ -27,7 +27,7 @@ export function applianceFields() {
     privatePorts: z.array(port).max(16).exactOptional(),
     /**
      * If it is below the size of the memory, that size is a ceiling: the guest reserves what it
-     * needs, but at least this much. It takes effect with a balloon and replicated memory.
+     * needs, but at least this much. It takes effect with a balloon.
      */
     memoryFloorMebibytes: z.int().min(64).max(1_048_576).optional(),
     /** The namespace whose quota it uses. A definition omits `default`. */

@@ -145,6 +145,8 @@ export const vm = z.lazy(() =>
     memoryMebibytes: z.int(),
     /** If it is below `memoryMebibytes`, that size was guessed, and may serve as a ceiling. */
     memoryFloorMebibytes: z.int().optional(),
+    /** True if a guessed size is reserved in full, until its system is renewed. */
+    lacksCeiling: z.boolean().optional(),
     /** With `withUsage`: what it reserves on each host, and what it uses if the host reports it. */
     hostMemory: z
       .object({

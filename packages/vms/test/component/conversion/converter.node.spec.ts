@@ -28,6 +28,7 @@ import type { VmManagerDeps } from '../../../src/component/manager/context.ts'
 import type { VmManager } from '../../../src/component/manager/vm-manager.ts'
 import type { VmView } from '../../../src/component/leases/vm-view.ts'
 import { VmVolumes } from '../../../src/component/volume/vm-volumes.ts'
+import { withColdCeiling } from '../../../src/core/vm-memory.ts'
 import { someVm } from '../../some-vm.ts'
 
 const [A, B] = ['a', 'b'] as NodeId[] as [NodeId, NodeId]
@@ -295,6 +296,26 @@ it('restarts once for new devices, when a newer system is asked for', async () =
   expect(await site.change({ renewSystem: true })).toMatchObject({ isRestarted: false })
   const renewed = { version: 11, hardware: { deviceVersion: 2 }, shape: shape + 1 }
   expect(await site.vm()).toMatchObject({ ...renewed, isStopped: false })
+})
+
+it('gives a guessed size a ceiling in each mode, and restarts only to gain one', async () => {
+  const site = await siteWithVm()
+  const { image, hardware } = await site.vm()
+  const withNewDevices = (vm: VmDefinition): VmDefinition =>
+    withColdCeiling({ ...vm, hardware: { ...hardware!, deviceVersion: 2 } }, true)
+  const images = { findSystem: () => ({ ref: image }) }
+  Object.assign(site.vms, { images, withNewDevices, mayHaveCeilings: true })
+  const after = async (input: Parameters<typeof site.change>[0]): Promise<unknown[]> => {
+    const { isRestarted } = await site.change(input)
+    return [isRestarted, (await site.vm()).hasColdCeiling]
+  }
+  const guessed = { renewSystem: true, memoryFloorMebibytes: 128 }
+  expect(await after(guessed)).toEqual([true, undefined])
+  expect(await after({ survive: 'disk' })).toEqual([true, true])
+  expect(await after({ memoryFloorMebibytes: 256 })).toEqual([false, undefined])
+  expect(await after(guessed)).toEqual([true, true])
+  expect(await after(guessed)).toEqual([false, true])
+  expect(await after({ survive: 'memory' })).toEqual([true, undefined])
 })
 
 it('copies only from a host that has all writes', async () => {

@@ -1,13 +1,15 @@
+import { offersOfFormats, type SharedState } from '@mycelium/component'
 import { createTestNetwork } from '@mycelium/component/testing'
 import type { HostAbilities } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
 import { GATEWAY_SERVICE } from '@mycelium/lan/core'
 import { createVirtualClock } from '@mycelium/simulator'
-import type { KnownNode, ServiceDetails } from '@mycelium/spores'
+import type { ServiceDetails } from '@mycelium/spores'
 import { expect, it, onTestFinished } from 'vitest'
 import {
   decodeDefinition,
   encodeDefinition,
+  type VmDefinition,
   withVersion,
 } from '../../../src/component/definition.ts'
 import { planBoot } from '../../../src/component/host/plan-boot.ts'
@@ -50,16 +52,21 @@ async function start() {
     activeOf: () => undefined,
   } as unknown as PlacementDeps)
   const vm = someVm({ hosts: [first, second], gateways: [gateway] })
-  const renew = (version = context.version) =>
-    withNewDevices(
-      { ...context, placement, directory: { node: () => ({ version }) as KnownNode } },
-      vm,
-    )
-  const lanMacOf = (name: string, version = context.version) => {
-    const directory = { node: () => ({ version }) as KnownNode }
-    return planLanMac({ ...context, placement, directory, network: 'garden' }, { ...vm, name })
+  const nodes = { first, second, spare, gateway }
+  /** The nodes that will always read the later formats. */
+  const readers = new Set(offers.keys())
+  const depsOf = (version = context.version) => {
+    const [formats] = offersOfFormats({ 'vm-cold-ceiling': 1 })
+    const offersOf = () => [...readers].map((node) => ({ ...formats, node }))
+    const directory = { node: () => ({ version }), offersOf } as unknown as SharedState['directory']
+    const members = () => Object.values(nodes).map((node) => ({ node }))
+    return { ...context, placement, directory, members: members as typeof context.members }
   }
-  return { nodes: { first, second, spare, gateway }, offers, placement, vm, renew, lanMacOf }
+  const renew = (version?: string, changes: Partial<VmDefinition> = {}) =>
+    withNewDevices(depsOf(version), Object.assign(vm, changes))
+  const lanMacOf = (name: string, version?: string) =>
+    planLanMac({ ...depsOf(version), network: 'garden' }, { ...vm, name })
+  return { nodes, offers, readers, placement, vm, renew, lanMacOf }
 }
 
 it('a VM gets new devices in a definition that older releases do not read', async () => {
@@ -99,6 +106,24 @@ it.each([
   expect(candidates.filter(({ unfit }) => unfit)).toMatchObject([
     { node: nodes.spare, unfit: expect.stringMatching(reason) as string },
   ])
+})
+
+const COLD = { survive: 'disk', memoryMebibytes: 1_024, memoryFloorMebibytes: 256 } as const
+
+it('a cold guest gets a ceiling only if every member will always enforce it', async () => {
+  const { nodes, readers, renew } = await start()
+  expect(renew(undefined, COLD).hasColdCeiling).toBe(true)
+  readers.delete(nodes.spare)
+  expect(renew(undefined, COLD).hasColdCeiling).toBeUndefined()
+  expect(renew(undefined, { hasColdCeiling: true }).hasColdCeiling).toBe(true)
+})
+
+it('a host that would ignore the ceiling of a cold guest is unfit for it', async () => {
+  const { nodes, offers, placement, renew } = await start()
+  const { keepsColdCeilings: _, ...earlier } = CURRENT
+  const vm = renew(undefined, COLD)
+  offers.set(nodes.spare, earlier)
+  expect(await placement.unfitFor(vm)).toEqual(new Set([nodes.spare]))
 })
 
 it('a boot keeps new devices, unless that would cost a host', async () => {
