@@ -38,9 +38,14 @@ void BorrowedImage::Grant(uint32_t want, std::span<const uint32_t> sums,
     if (is_new) std::copy(sums.begin(), sums.end(), page->second.begin());
     asked_[want - want % kWants + kToRead] = true;
   }
-  asked_[want] = true;
-  unsaved_.insert(unsaved.begin(), unsaved.end());
-  // Ask for the chunks of all queued writes now, so that they are saved with the same flushes.
+  if (want % kWants == kSave) {
+    asked_.erase(want);
+    unsaved_[want / kWants / kPageBlocks].reset(want / kWants % kPageBlocks);
+  } else {
+    asked_[want] = true;
+  }
+  for (const uint32_t block : unsaved) unsaved_[block / kPageBlocks].set(block % kPageBlocks);
+  // Ask for the blocks of all queued writes now, so that they are saved with the same flush.
   for (const Job& job : waiting_) {
     if (unsaved.empty()) break;
     if (job.kind == Order::kWrite) IsGranted(job);
@@ -57,7 +62,7 @@ bool BorrowedImage::IsGranted(const Order& order) {
   bool is_granted = true;
   const auto need = [&](Want kind, uint64_t unit) {
     for (uint64_t at = order.offset / unit; at * unit < order.offset + order.length; at++) {
-      if (kind == kSave && !unsaved_.contains(static_cast<uint32_t>(at))) continue;
+      if (kind == kSave && !IsUnsaved(at)) continue;
       const auto [want, is_new] = asked_.try_emplace(static_cast<uint32_t>(at * kWants + kind));
       is_granted &= want->second;
       if (!is_new) continue;
@@ -67,8 +72,13 @@ bool BorrowedImage::IsGranted(const Order& order) {
   };
   need(order.kind == Order::kWrite ? kToWrite : kToRead, kPageBytes);
   if (order.kind == Order::kWrite) need(kMark, kMarkBytes);
-  if (order.kind == Order::kWrite && !unsaved_.empty()) need(kSave, kChunkBytes);
+  if (order.kind == Order::kWrite && !unsaved_.empty()) need(kSave, kBlockBytes);
   return is_granted;
+}
+
+bool BorrowedImage::IsUnsaved(uint64_t block) const {
+  const auto page = unsaved_.find(block / kPageBlocks);
+  return page != unsaved_.end() && page->second.test(block % kPageBlocks);
 }
 
 bool BorrowedImage::MustWait(const Order& order) const {

@@ -4,11 +4,11 @@
 // rejects all requests.
 #pragma once
 
+#include <bitset>
 #include <list>
 #include <span>
 #include <string>
 #include <unordered_map>
-#include <unordered_set>
 
 #include "storage/loop.h"
 #include "storage/replica.h"
@@ -17,12 +17,10 @@ namespace mycelium::storage {
 
 // The number of block checksums in one page: REGION_BLOCKS of packages/volume.
 inline constexpr size_t kPageBlocks = 1023;
-// The unit in which a snapshot saves old data: CHUNK_BYTES of packages/volume.
-inline constexpr uint64_t kChunkBytes = 64 << 10;
 
 class BorrowedImage : public Actor, public Replica {
  public:
-  // The kinds of grants. A grant is requested as (page, mark or chunk) * `kWants` + kind.
+  // The kinds of grants. A grant is requested as (page, mark or block) * `kWants` + kind.
   enum Want : uint32_t { kToRead, kToWrite, kMark, kSave, kWants };
   using Page = std::array<uint32_t, kPageBlocks>;
 
@@ -34,8 +32,8 @@ class BorrowedImage : public Actor, public Replica {
   void Ask(Order order) override;
   // Returns the newly needed grants. JavaScript is notified of them, and when it `is_over`.
   std::vector<uint32_t> TakeWants() { return std::exchange(wants_, {}); }
-  // Grants a request. `sums` are the page's checksums, and are empty for a mark or a chunk.
-  // `unsaved` are the chunks of a page to write, for each of which `kSave` must be granted too.
+  // Grants a request. `sums` are the page's checksums, and are empty for a mark or a block.
+  // `unsaved` are the blocks of a page to write, for each of which `kSave` must be granted too.
   void Grant(uint32_t want, std::span<const uint32_t> sums, std::span<const uint32_t> unsaved = {});
   void Close() override;
 
@@ -54,6 +52,7 @@ class BorrowedImage : public Actor, public Replica {
   void Run() override;
   // Returns true if the request has all its grants, and asks for any that are missing.
   bool IsGranted(const Order& order);
+  bool IsUnsaved(uint64_t block) const;
   bool MustWait(const Order& order) const;
   void Start(std::list<Job>::iterator job);
   bool Settle(const Job& job, int result);
@@ -64,10 +63,10 @@ class BorrowedImage : public Actor, public Replica {
   const uint64_t size_bytes_;
   const std::string copy_;
   std::unordered_map<uint32_t, Page> pages_;
-  // The requested grants, and whether each has been given.
+  // The requested grants, and whether each has been given. A given `kSave` is removed.
   std::unordered_map<uint32_t, bool> asked_;
-  // The chunks whose old data a snapshot needed when their page was granted.
-  std::unordered_set<uint32_t> unsaved_;
+  // The blocks of each page whose old data a snapshot still needs.
+  std::unordered_map<uint64_t, std::bitset<kPageBlocks>> unsaved_;
   std::vector<uint32_t> wants_;
   std::list<Job> waiting_;
   std::list<Job> running_;

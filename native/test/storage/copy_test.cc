@@ -41,12 +41,12 @@ TEST("borrowed image: nothing is written before both marks, and a flush waits fo
   }
 }
 
-TEST("borrowed image: a chunk that a snapshot needs is not written before it is saved") {
+TEST("borrowed image: a block that a snapshot needs is not written before it is saved") {
   Rig rig;
   const auto loan = rig.Add<BorrowedImage>(NewImage(), kSizeBytes, "copy");
   const auto free = Ask(*loan, Order::kWrite, 0, rig.Filled(kBlockBytes, 1));
-  const auto first = Ask(*loan, Order::kWrite, kChunkBytes, rig.Filled(kBlockBytes, 1));
-  const auto second = Ask(*loan, Order::kWrite, 3 * kChunkBytes, rig.Filled(kBlockBytes, 1));
+  const auto first = Ask(*loan, Order::kWrite, kBlockBytes, rig.Filled(kBlockBytes, 1));
+  const auto second = Ask(*loan, Order::kWrite, 3 * kBlockBytes, rig.Filled(kBlockBytes, 1));
   loan->TakeWants();
   loan->Grant(BorrowedImage::kMark, {});
   loan->Grant(BorrowedImage::kToWrite, BorrowedImage::Page{}, std::vector<uint32_t>{1, 2, 3});
@@ -56,6 +56,8 @@ TEST("borrowed image: a chunk that a snapshot needs is not written before it is 
   CHECK(IsDone(rig, free));
   loan->Grant(saves[0], {});
   CHECK(IsDone(rig, first));
+  Ask(*loan, Order::kWrite, kBlockBytes, rig.Filled(kBlockBytes, 2));
+  CHECK(loan->TakeWants().empty());
   loan->Close();
   CHECK(!IsDone(rig, second));
 }

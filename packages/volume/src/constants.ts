@@ -39,8 +39,8 @@ export const PEEKED_REGIONS_MAX = 256
 export const HOLE_BYTES_MIN: number = 2 ** 20
 
 /**
- * The unit in which a snapshot saves old data. Larger chunks copy more for a small write, and
- * smaller ones need more flushes and a larger table.
+ * The unit of a snapshot's tables, and of the changes that it reports. Smaller chunks would need
+ * larger tables. A mask of 16 bits describes the blocks of one.
  */
 export const CHUNK_BYTES: number = 64 * 1024
 
@@ -53,5 +53,5 @@ export const TABLE_PAGE_BYTES: number = TABLE_PAGE_CHUNKS * CHUNK_BYTES
 /** The most chunks that are saved with one pair of flushes: 16 MiB. */
 export const SAVED_CHUNKS_MAX = 256
 
-/** The most snapshots of a volume. Each has two open files, and slows reads of the older ones. */
+/** The most snapshots of a volume. Each has four open files, and slows reads of the older ones. */
 export const SNAPSHOTS_MAX = 64

@@ -23,6 +23,10 @@ export interface ImageLoan {
   unsavedIn(region: number): Promise<readonly number[]>
   /** Durably saves a chunk for the snapshots. Unlike a write, it drops none on a full disk. */
   save(chunk: number): Promise<void>
+  /** Like `unsavedIn`, but returns the numbers of blocks, so that a small write copies less. */
+  unsavedBlocksIn(region: number): Promise<readonly number[]>
+  /** Like `save`, for adjacent blocks. Concurrent calls share a flush. */
+  saveBlocks(first: number, count: number): Promise<void>
   /**
    * Ends the loan. Call it once, with no I/O in flight. After a failed flush, all later ones fail.
    */
@@ -48,6 +52,8 @@ export function createImageLoan(file: FileHandle, store: SumStore, fail: () => v
     },
     unsavedIn: async () => [],
     save: async () => {},
+    unsavedBlocksIn: async () => [],
+    saveBlocks: async () => {},
     end: async ({ hasFlushFailed }) => {
       if (hasFlushFailed) fail()
       for (const region of written) store.endWrite(region)

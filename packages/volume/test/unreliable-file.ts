@@ -142,6 +142,18 @@ export class UnreliableFile implements StoredFile {
     }
   }
 
+  /** Simulates the end of the process, after which only `reopen` works. */
+  kill(): void {
+    this.#isLost = true
+  }
+
+  /** Opens the file in the next process. What was not synced stays so. */
+  reopen(): UnreliableFile {
+    const next = new UnreliableFile(this.#file, false)
+    next.#before = new Map([...this.#before, ...this.#syncing])
+    return next
+  }
+
   /** Flips one bit. */
   async rot(position: number): Promise<void> {
     const byte = new Uint8Array(1)

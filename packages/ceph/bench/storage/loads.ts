@@ -40,7 +40,7 @@ export const small = (verb: 'read' | 'write', depth: number): Load =>
 export const large = (verb: 'read' | 'write'): Load =>
   timed(`sequential ${verb}s of 1 MiB`, 4, [`--rw=${verb}`, '--bs=1m'])
 
-/** Runs a load right after a snapshot, so that most of its writes must save their chunk first. */
+/** Runs a load right after a snapshot, so that most of its writes must save their blocks first. */
 export const afterSnapshot = (load: Load): Load => ({
   ...load,
   name: `${load.name}, right after a snapshot`,

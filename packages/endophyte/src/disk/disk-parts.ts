@@ -64,7 +64,8 @@ export async function openDiskParts(
   const writtenAt = await readDiskTime(init)
   // The node's data directory is locked, and a lock's thread would cost each guest 10 MiB.
   const options = { sizeBytes, writer: WRITER, isNested: true }
-  const volume = await openSnapshotVolume(paths.volume, options)
+  // This process is not told whether an upgrade can still be undone, so it keeps to format 1.
+  const volume = await openSnapshotVolume(paths.volume, { ...options, snapshotFormat: () => 1 })
   stack.use(volume)
   // The added part is empty on every host, so the copies stay in sync.
   if (init.earlierSizes?.includes(volume.sizeBytes)) await volume.resize(sizeBytes)

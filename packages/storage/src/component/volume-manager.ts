@@ -3,6 +3,7 @@ import {
   type Departure,
   type Duty,
   type Finding,
+  mayWriteFormat,
   type NodeContext,
   type Offer,
   ReconcileLoop,
@@ -16,6 +17,8 @@ import { unlessAborted } from '@mycelium/interface/system'
 import { spareAmong } from '@mycelium/rhizomorph'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import { LEASES_PREFIX } from '@mycelium/spores'
+import { openSnapshotVolume } from '@mycelium/volume'
+import type { OpenBlocks } from '../copy-folder.ts'
 import { createEmbeddedEngine, type EmbeddedEngine } from '../embedded-engine.ts'
 import { StorageClosedError } from '../errors.ts'
 import { LEASE_NAME_PREFIX } from '../volume-leases.ts'
@@ -87,8 +90,11 @@ export class VolumeManager implements AsyncDisposable {
       isSpare: (address: string) => spareAmong([address]).length > 0,
     }
     const channels = new GuardedChannels(context.channels)
+    const snapshotFormat = (): 1 | 2 => (mayWriteFormat(context, 'snapshot-catalog', 2) ? 2 : 1)
+    const openBlocks: OpenBlocks = (path, options) =>
+      openSnapshotVolume(path, { ...options, snapshotFormat })
     const engine = createEmbeddedEngine(
-      { ...context, channels, laneFailures: findings.failures },
+      { ...context, channels, openBlocks, laneFailures: findings.failures },
       {
         self: fabric.nodeId,
         folder,

@@ -5,6 +5,9 @@ import type { NativeThread } from './thread.ts'
 const WANTS = ['read', 'write', 'mark', 'save'] as const
 const NONE = new Uint32Array()
 
+/** One want, or several that are granted together. */
+type Wants = [number, ...number[]]
+
 interface LoanInit {
   readonly loan: number
   readonly copy: string
@@ -17,7 +20,7 @@ interface LoanInit {
 }
 
 /**
- * A replica's image while it is lent to the native thread. Marks, checksum pages and the chunks
+ * A replica's image while it is lent to the native thread. Marks, checksum pages and the old blocks
  * of snapshots are still written here.
  */
 export class BorrowedImage {
@@ -57,8 +60,8 @@ export class BorrowedImage {
 
   #grantWanted(): void {
     const { loop } = this.#thread
-    for (const want of loop.takeWants(this.#init.loan)) {
-      const granting: Promise<unknown> = this.#grant(want)
+    for (const wants of groupSaves(loop.takeWants(this.#init.loan))) {
+      const granting: Promise<unknown> = this.#grant(wants)
         // The owner resends the request to the core, which hits the same error and handles it.
         .catch(() => loop.endLoan(this.#init.loan))
         .finally(() => this.#granting.delete(granting))
@@ -66,17 +69,30 @@ export class BorrowedImage {
     }
   }
 
-  async #grant(want: number): Promise<void> {
+  async #grant(wants: Wants): Promise<void> {
     const { loan, image, marks, mark } = this.#init
-    const [index, use = 'mark'] = [Math.floor(want / WANTS.length), WANTS[want % WANTS.length]]
+    const [index, use] = [Math.floor(wants[0] / WANTS.length), useOf(wants[0])]
     if (use === 'mark' && !marks.has(index)) {
       await mark(index)
       this.#marked.push(index)
     }
-    if (use === 'save') await image.save(index)
-    const unsaved = use === 'write' ? Uint32Array.from(await image.unsavedIn(index)) : NONE
+    if (use === 'save') await image.saveBlocks(index, wants.length)
+    const unsaved = use === 'write' ? Uint32Array.from(await image.unsavedBlocksIn(index)) : NONE
     const sums = use === 'read' || use === 'write' ? await image.pin(index, use) : NONE
-    this.#thread.loop.grant(loan, want, sums, unsaved)
+    for (const want of wants) this.#thread.loop.grant(loan, want, sums, unsaved)
     if (use === 'write') this.#written.set(index, sums)
   }
+}
+
+const useOf = (want: number): (typeof WANTS)[number] => WANTS[want % WANTS.length] ?? 'mark'
+
+/** Groups the wants to save adjacent blocks, so that a large write saves whole chunks. */
+function groupSaves(wants: readonly number[]): readonly Wants[] {
+  const groups: Wants[] = []
+  for (const want of wants) {
+    const last = groups.at(-1)
+    if (useOf(want) === 'save' && last?.at(-1) === want - WANTS.length) last.push(want)
+    else groups.push([want])
+  }
+  return groups
 }

@@ -61,7 +61,7 @@ export class TestNode {
 
   get replica(): string {
     const copies = join(this.folder, 'copies')
-    return join(copies, readdirSync(copies)[0]!)
+    return join(copies, readdirSync(copies).sort()[0]!)
   }
 
   get faults(): string {
@@ -171,7 +171,7 @@ export class TestNode {
         state: { isNodeRevoked: (key: Uint8Array) => removed.has(nodeIdOf(key)) },
       },
       members: () => all.map(({ id }) => ({ node: id })),
-      directory: { offersOf },
+      directory: { offersOf, node: () => ({}) },
       trust: { standingOf: () => ({ rank: 'trusted' }), policy: () => undefined },
     }
   }

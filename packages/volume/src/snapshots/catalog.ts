@@ -2,13 +2,17 @@
 import { VolumeFormatError } from '../errors.ts'
 import type { SnapshotInfo } from './types.ts'
 
-const FORMAT = 1
+/** The format of a catalog in which no snapshot has a block log, and of any other. */
+const FORMAT_CHUNKS = 1
+const FORMAT_LOGS = 2
 
 export interface CatalogEntry extends SnapshotInfo {
   /** The number in the names of its files. A later snapshot has a higher one. */
   readonly number: number
   /** True if it was removed, but may still hold data that an older snapshot needs. */
   readonly isRemoved: boolean
+  /** True if its layer has a block log. */
+  readonly hasLog?: true
 }
 
 export interface Catalog {
@@ -22,7 +26,8 @@ export const isSnapshotName = (name: unknown): boolean =>
   typeof name === 'string' && /^[\w.-]{1,64}$/.test(name)
 
 export function encodeCatalog(catalog: Catalog): Uint8Array {
-  return Buffer.from(`${JSON.stringify({ format: FORMAT, ...catalog })}\n`)
+  const format = catalog.entries.some(({ hasLog }) => hasLog) ? FORMAT_LOGS : FORMAT_CHUNKS
+  return Buffer.from(`${JSON.stringify({ format, ...catalog })}\n`)
 }
 
 /** @throws {VolumeFormatError} `ERR_VOLUME_FORMAT` */
@@ -34,7 +39,11 @@ export function decodeCatalog(path: string, bytes: Uint8Array): Catalog {
     throw new VolumeFormatError(path, 'it is not JSON', { cause })
   }
   const { format, entries, rollback } = found ?? {}
-  if (format !== FORMAT) throw new VolumeFormatError(path, `its format is ${format}, not ${FORMAT}`)
+  if (format !== FORMAT_CHUNKS && format !== FORMAT_LOGS)
+    throw new VolumeFormatError(
+      path,
+      `its format is ${format}, not ${FORMAT_CHUNKS} or ${FORMAT_LOGS}`,
+    )
   const isEntry = (entry: Partial<CatalogEntry> | null): boolean =>
     isSnapshotName(entry?.name) &&
     typeof entry?.isRemoved === 'boolean' &&

@@ -19,7 +19,7 @@ const entriesOf = (links: readonly Link[]): CatalogEntry[] =>
   links.map(({ layer: _, ...entry }) => entry)
 
 /**
- * The layers of a volume, and their catalog. A snapshot has each chunk in the first layer from its
+ * The layers of a volume, and their catalog. A snapshot has each block in the first layer from its
  * own on that has saved it, or else in the volume. So it needs all later layers, and no earlier
  * one. Changes must not overlap each other, or any use of the layers.
  */
@@ -41,7 +41,7 @@ export class LayerChain {
     this.rollback = rollback
     this.#lastNumber = entries.at(-1)?.number ?? 0
     for (const entry of entries.toReversed()) {
-      const layer = await Layer.open(this.#files, entry.number)
+      const layer = await Layer.open(this.#files, entry)
       if (layer === undefined) break
       this.links = [{ ...entry, layer }, ...this.links]
     }
@@ -51,7 +51,7 @@ export class LayerChain {
   /** Deletes the files that belong to no snapshot, which a crash may have left. */
   async sweep(): Promise<void> {
     if ((await this.#files.readCatalog()) === undefined) return
-    const used = this.links.flatMap(({ number }) => fileNamesOf(number))
+    const used = this.links.flatMap(fileNamesOf)
     for (const name of await this.#files.list())
       if (!used.includes(name)) await this.#files.remove(name)
   }
@@ -71,17 +71,18 @@ export class LayerChain {
     return this.layersFrom(number, next?.number)
   }
 
-  async add(info: SnapshotInfo): Promise<void> {
+  async add(info: SnapshotInfo, hasLog: boolean): Promise<void> {
     const number = ++this.#lastNumber
-    const layer = await Layer.create(this.#files, number)
+    const entry: CatalogEntry = { ...info, number, isRemoved: false, ...(hasLog && { hasLog }) }
+    const layer = await Layer.create(this.#files, entry)
     try {
-      await this.#replace([...this.links, { ...info, number, isRemoved: false, layer }])
+      await this.#replace([...this.links, { ...entry, layer }])
     } catch (error) {
       // The catalog may name it after all, but without its table it counts as lost. That loses the
       // older snapshots too, unless the catalog can be written back first.
       await layer.close()
       await this.save().catch(() => {})
-      await this.#deleteFiles(number)
+      await this.#deleteFiles(entry)
       throw error
     }
   }
@@ -92,18 +93,18 @@ export class LayerChain {
     )
   }
 
-  /** Deletes a layer whose chunks its predecessor has. */
-  async deleteMerged({ number, layer }: Link): Promise<void> {
-    await this.#replace(this.links.filter((link) => link.number !== number))
-    await layer.close()
-    await this.#deleteFiles(number)
+  /** Deletes a layer whose blocks its predecessor has. */
+  async deleteMerged(merged: Link): Promise<void> {
+    await this.#replace(this.links.filter(({ number }) => number !== merged.number))
+    await merged.layer.close()
+    await this.#deleteFiles(merged)
   }
 
   /** Deletes the oldest layer. Its files go first, because a full disk may refuse the catalog. */
   async deleteOldest(): Promise<void> {
     const [oldest, ...rest] = this.links
     if (oldest === undefined) return
-    await this.#deleteFiles(oldest.number)
+    await this.#deleteFiles(oldest)
     this.links = rest
     await oldest.layer.close()
     await this.save().catch(() => {}) // `load` leaves out an entry without files.
@@ -139,7 +140,7 @@ export class LayerChain {
     this.links = links
   }
 
-  async #deleteFiles(number: number): Promise<void> {
-    for (const name of fileNamesOf(number)) await this.#files.remove(name)
+  async #deleteFiles(entry: CatalogEntry): Promise<void> {
+    for (const name of fileNamesOf(entry)) await this.#files.remove(name)
   }
 }

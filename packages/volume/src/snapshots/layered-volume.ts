@@ -14,6 +14,7 @@ import {
 import { ABORT_OPTIONS, checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { errorOf } from '@mycelium/interface/errors'
 import {
+  BLOCK_BYTES,
   CHUNK_BYTES,
   REGION_BYTES,
   SAVED_CHUNKS_MAX,
@@ -42,6 +43,8 @@ export interface LayeredVolumeInit {
   /** Aborts when the writer has lost its lease. */
   readonly lost?: AbortSignal | undefined
   readonly onDropped?: ((snapshot: SnapshotInfo) => void) | undefined
+  /** Returns the format of the next snapshot. */
+  readonly snapshotFormat?: (() => 1 | 2) | undefined
 }
 
 type WriteOptions = AbortOptions & { readonly fua?: boolean; readonly unmap?: boolean }
@@ -51,7 +54,7 @@ const needsSpace = (error: unknown): boolean =>
   error instanceof VolumeFullError &&
   (error.cause as NodeJS.ErrnoException | undefined)?.syscall !== 'fdatasync'
 
-/** Adds snapshots to a volume, by saving each chunk before it is first overwritten. */
+/** Adds snapshots to a volume, by saving each block before it is first overwritten. */
 export class LayeredVolume implements SnapshotVolume {
   readonly id: string
   readonly blockBytes: number
@@ -220,8 +223,15 @@ export class LayeredVolume implements SnapshotVolume {
     return (
       loan && {
         ...loan,
-        unsavedIn: (region) => shared(() => saver.unsavedIn(region * REGION_BYTES, REGION_BYTES)),
+        unsavedIn: async (region) => {
+          const parts = await shared(() => saver.unsavedIn(region * REGION_BYTES, REGION_BYTES))
+          return parts.map(({ chunk }) => chunk)
+        },
         save: (chunk) => shared(() => saver.beforeWrite(chunk * CHUNK_BYTES, CHUNK_BYTES)),
+        unsavedBlocksIn: (region) =>
+          shared(() => saver.unsavedBlocksIn(region * REGION_BYTES, REGION_BYTES)),
+        saveBlocks: (first, count) =>
+          shared(() => saver.beforeWrite(first * BLOCK_BYTES, count * BLOCK_BYTES)),
       }
     )
   }
@@ -246,7 +256,7 @@ export class LayeredVolume implements SnapshotVolume {
         throw new RangeError(`snapshots must be at most ${SNAPSHOTS_MAX}: remove one first`)
       await this.#live.flush()
       const info = { name, time: Date.now(), sizeBytes: this.sizeBytes }
-      await this.#chain.add(info)
+      await this.#chain.add(info, this.#init.snapshotFormat?.() !== 1)
       return info
     })
   }
@@ -338,7 +348,8 @@ export class LayeredVolume implements SnapshotVolume {
       while (chunks.length > 0) {
         const batch = chunks.splice(0, SAVED_CHUNKS_MAX)
         await this.#run('shared', undefined, async () => {
-          await predecessor()?.layer.save(batch, (chunk, target) => layer.read(chunk, target))
+          const target = predecessor()
+          if (target) await this.#parts.saver.saveIn(target, await layer.partsOf(batch))
         })
         // Freeing each batch keeps a merge from filling the disk. Its last readers must end first.
         await this.#run('alone', undefined, async () => {})

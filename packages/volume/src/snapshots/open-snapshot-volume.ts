@@ -12,6 +12,13 @@ export interface SnapshotVolumeOptions extends FileVolumeOptions {
    * or the image are missing when the volume is opened.
    */
   readonly onDropped?: (snapshot: SnapshotInfo) => void
+  /**
+   * Returns the stored format for the next snapshot. Format 1 makes small writes much slower, but
+   * version 0.2.0 cannot open a volume while it has a snapshot of format 2.
+   *
+   * @default () => 2
+   */
+  readonly snapshotFormat?: () => 1 | 2
 }
 
 /**
@@ -27,10 +34,11 @@ export async function openSnapshotVolume(
     isNested: 'boolean?',
     onDropped: 'function?',
     sizeBytes: 'number?',
+    snapshotFormat: 'function?',
     writer: 'object?',
   })
-  const { writer, onDropped } = options
+  const { writer, onDropped, snapshotFormat } = options
   const live = new FileVolume(await openVolumeFiles(folder, options))
   const files = snapshotFilesIn(folder)
-  return await LayeredVolume.open({ live, files, lost: writer?.lost, onDropped })
+  return await LayeredVolume.open({ live, files, lost: writer?.lost, onDropped, snapshotFormat })
 }

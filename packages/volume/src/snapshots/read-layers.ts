@@ -1,29 +1,22 @@
 /** Reads a snapshot from its layers, oldest first, and from the live volume behind them. */
 import { type BlockVolume, VOLUME_EXTENTS_MAX, VolumeCorruptError } from '@mycelium/interface'
-import { CHUNK_BYTES, TABLE_PAGE_BYTES, TABLE_PAGE_CHUNKS } from '../constants.ts'
-import { type Layer, UNSAVED, ZEROES } from './layer.ts'
+import { CHUNK_BYTES, TABLE_PAGE_BYTES } from '../constants.ts'
+import { chunkOf, maskOf, type Run, runsOf, WHOLE_CHUNK } from './block-mask.ts'
+import type { Layer } from './layer.ts'
 
 type Extent = Awaited<ReturnType<BlockVolume['extents']>>[number]
 
-export const chunkOf = (offset: number): number => Math.floor(offset / CHUNK_BYTES)
-
-/** Returns the first of the layers that has saved a chunk. */
-export async function holderOf(
-  layers: readonly Layer[],
-  chunk: number,
-): Promise<Layer | undefined> {
-  for (const layer of layers) if ((await layer.entry(chunk)) !== UNSAVED) return layer
-  return undefined
+/** Returns the blocks of a chunk that any of the layers has saved. */
+export async function savedMaskOf(layers: readonly Layer[], chunk: number): Promise<number> {
+  let mask = 0
+  for (const layer of layers) if (mask !== WHOLE_CHUNK) mask |= (await layer.savedOf(chunk)).mask
+  return mask
 }
 
-/** Returns the chunks of one table page that any of the layers has saved, in ascending order. */
+/** Returns the chunks of one table page of which any layer has a block, in ascending order. */
 export async function savedChunks(layers: readonly Layer[], page: number): Promise<number[]> {
   const saved = new Set<number>()
-  for (const layer of layers) {
-    const entries = await layer.page(page)
-    for (let at = 0; at < TABLE_PAGE_CHUNKS; at++)
-      if (entries[at] !== UNSAVED) saved.add(page * TABLE_PAGE_CHUNKS + at)
-  }
+  for (const layer of layers) for (const chunk of await layer.chunksIn(page)) saved.add(chunk)
   return [...saved].sort((one, other) => one - other)
 }
 
@@ -34,25 +27,61 @@ export async function readLayers(
   offset: number,
   target: Uint8Array,
 ): Promise<void> {
-  const buffer = Buffer.allocUnsafe(CHUNK_BYTES)
   for (let done = 0; done < target.length;) {
-    const [at, chunk] = [offset + done, chunkOf(offset + done)]
-    const within = at - chunk * CHUNK_BYTES
-    const part = target.subarray(done, done + CHUNK_BYTES - within)
-    if ((await holderOf(layers, chunk)) === undefined) {
-      await live.read(at, part).catch(async (error: unknown) => {
-        // What the borrower of an image has just written does not match the checksums here.
-        if ((await holderOf(layers, chunk)) === undefined) throw error
-      })
-    }
-    // A write saves the chunk first. So if it is still not saved, what was read is the old content.
-    const holder = await holderOf(layers, chunk)
-    if (holder !== undefined) {
-      if (!(await holder.read(chunk, buffer))) throw new VolumeCorruptError(live.id, at)
-      buffer.copy(part, 0, within)
-    }
+    const at = offset + done
+    const part = target.subarray(done, done + CHUNK_BYTES - (at % CHUNK_BYTES))
+    await readUnsaved(live, layers, at, part)
+    // A write saves a block first. So if it is still not saved, what was read is the old content.
+    if (!(await readSaved(layers, at, part))) throw new VolumeCorruptError(live.id, at)
     done += part.length
   }
+}
+
+/** Returns the place of a run in a buffer that begins at `offset`. */
+const placeOf = (run: Run, offset: number, bytes: Uint8Array): Uint8Array =>
+  bytes.subarray(run.offset - offset, run.offset - offset + run.length)
+
+/** Fills those blocks of `target`, which lies in one chunk, that no layer has. */
+async function readUnsaved(
+  live: BlockVolume,
+  layers: readonly Layer[],
+  offset: number,
+  target: Uint8Array,
+): Promise<void> {
+  const chunk = chunkOf(offset)
+  const mask =
+    maskOf(chunk, { offset, length: target.length }) & ~(await savedMaskOf(layers, chunk))
+  try {
+    for (const run of runsOf({ chunk, mask }))
+      await live.read(run.offset, placeOf(run, offset, target))
+  } catch (error) {
+    // What the borrower of an image has just written does not match the checksums here.
+    if ((mask & (await savedMaskOf(layers, chunk))) === 0) throw error
+    await readUnsaved(live, layers, offset, target)
+  }
+}
+
+/**
+ * Fills each block of `target`, which lies in one chunk, from the first layer that has it. Resolves
+ * to false if one is damaged.
+ */
+export async function readSaved(
+  layers: readonly Layer[],
+  offset: number,
+  target: Uint8Array,
+): Promise<boolean> {
+  const chunk = chunkOf(offset)
+  let missing = maskOf(chunk, { offset, length: target.length })
+  for (const layer of layers) {
+    const mask = missing && missing & (await layer.savedOf(chunk)).mask
+    if (mask === 0) continue
+    const buffer = Buffer.allocUnsafe(CHUNK_BYTES)
+    if (!(await layer.read({ chunk, mask }, buffer))) return false
+    for (const run of runsOf({ chunk, mask }))
+      target.set(placeOf(run, chunk * CHUNK_BYTES, buffer), run.offset - offset)
+    missing &= ~mask
+  }
+  return true
 }
 
 /** Returns extents from `offset` on. They may end before `length`, or exceed the usual count. */
@@ -89,8 +118,14 @@ async function savedKinds(
 ): Promise<Map<number, Extent['kind']>> {
   const kinds = new Map<number, Extent['kind']>()
   for (const chunk of await savedChunks(layers, page)) {
-    const entry = await (await holderOf(layers, chunk))?.entry(chunk)
-    kinds.set(chunk, entry === ZEROES ? 'hole' : 'data')
+    let [mask, hasData] = [0, false]
+    for (const layer of layers) {
+      const saved = await layer.savedOf(chunk)
+      hasData ||= saved.hasData && (saved.mask & ~mask) !== 0
+      mask |= saved.mask
+    }
+    // Where only some zeroes are saved, the kinds of the live volume hide no data.
+    if (hasData || mask === WHOLE_CHUNK) kinds.set(chunk, hasData ? 'data' : 'hole')
   }
   return kinds
 }

@@ -1,7 +1,8 @@
 /** Finds and repairs damage in the chunks that a snapshot has saved. */
 import { CHUNK_BYTES, SAVED_CHUNKS_MAX, TABLE_PAGE_BYTES } from '../constants.ts'
+import { chunkOf } from './block-mask.ts'
 import type { Layer } from './layer.ts'
-import { chunkOf, holderOf, savedChunks } from './read-layers.ts'
+import { readSaved, savedChunks } from './read-layers.ts'
 import type { WithLayers } from './snapshot-view.ts'
 import type { SnapshotVolume } from './types.ts'
 
@@ -21,7 +22,7 @@ export async function checkLayers(
       const offset = chunk * CHUNK_BYTES
       if (offset < from || offset >= sizeBytes) continue
       if (count++ === SAVED_CHUNKS_MAX) return { offset, length: 0 }
-      if (await withLayers(undefined, (layers) => damagedHolderOf(layers, chunk, buffer)))
+      if (!(await withLayers(undefined, (layers) => readSaved(layers, offset, buffer))))
         return { offset, length: Math.min(CHUNK_BYTES, sizeBytes - offset) }
     }
   }
@@ -37,17 +38,8 @@ export async function repairLayers(
   if (offset % CHUNK_BYTES !== 0 || bytes.length !== Math.min(CHUNK_BYTES, sizeBytes - offset))
     throw new RangeError(`bytes must be one chunk, got ${bytes.length} at ${offset}`)
   const buffer = Buffer.allocUnsafe(CHUNK_BYTES)
-  const holder = await damagedHolderOf(layers, chunkOf(offset), buffer)
+  if (await readSaved(layers, offset, buffer)) return
   buffer.fill(0).set(bytes)
-  await holder?.replace(chunkOf(offset), buffer)
-}
-
-/** Returns the layer that has the chunk, if it is damaged there. */
-async function damagedHolderOf(
-  layers: readonly Layer[],
-  chunk: number,
-  buffer: Uint8Array,
-): Promise<Layer | undefined> {
-  const holder = await holderOf(layers, chunk)
-  return holder && !(await holder.read(chunk, buffer)) ? holder : undefined
+  // The first layer hides whichever one has the damage.
+  await layers[0]?.replace(chunkOf(offset), buffer)
 }

@@ -51,11 +51,14 @@ const valuesIn = async ({ volume }: Machine, name?: string): Promise<number[]> =
 ]
 
 describe('on a full disk', () => {
+  function setFull({ opened }: Machine, isFull: boolean): void {
+    for (const name of ['3.chunks', '3.blocks']) opened.get(name)!.isFull = isFull
+  }
+
   function fill(machine: Machine, until: string): void {
-    const newest = machine.opened.get('3.chunks')!
-    newest.isFull = true
+    setFull(machine, true)
     machine.beforeChange = (what) => {
-      if (what === `remove ${until}`) newest.isFull = false
+      if (what === `remove ${until}`) setFull(machine, false)
       if (!what.startsWith('remove')) throw noSpace()
     }
   }
@@ -101,7 +104,7 @@ describe('on a full disk', () => {
 
   it('a rollback that has begun blocks the volume, and the next open finishes it', async () => {
     const machine = await withThreeSnapshots()
-    machine.opened.get('3.chunks')!.isFull = true
+    setFull(machine, true)
     await expect(machine.volume.rollBack('a')).rejects.toMatchObject({ code: 'ERR_VOLUME_FULL' })
     await expect(valuesIn(machine)).rejects.toThrow('a rollback is unfinished')
     await machine.losePower()
@@ -114,14 +117,14 @@ describe('on a full disk', () => {
     const machine = await withThreeSnapshots()
     await machine.volume.takeSnapshot('d')
     await machine.volume.write(0, block(9))
-    machine.opened.get('3.chunks')!.isFull = true
+    setFull(machine, true)
     await expect(machine.volume.removeSnapshot('d')).rejects.toThrow('no space left')
-    machine.opened.get('3.chunks')!.isFull = false
+    setFull(machine, false)
     await machine.volume.write(0, block(8))
     expect([namesIn(machine), await valuesIn(machine, 'c')]).toEqual(['abc', [3]])
     await machine.losePower()
     await machine.open()
-    await vi.waitFor(() => expect(machine.stored.size).toBe(6))
+    await vi.waitFor(() => expect(machine.stored.size).toBe(12))
     expect(await valuesIn(machine, 'c')).toEqual([3])
   })
 })
@@ -173,7 +176,7 @@ describe('damage', () => {
     machine.stored.delete('2.chunks')
     await machine.open()
     expect([machine.dropped, namesIn(machine)]).toEqual([['a', 'b'], 'c'])
-    expect([...machine.stored.keys()]).toEqual(['3.table', '3.chunks'])
+    expect([...machine.stored.keys()]).toEqual(['3.table', '3.chunks', '3.blocks', '3.heads'])
   })
 })
 

@@ -1,5 +1,5 @@
 /** Tests snapshots in real files. */
-import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
@@ -50,7 +50,7 @@ it('keeps snapshots of an existing volume across opens, in little space', async 
 
 it.each([
   ['{', 'it is not JSON'],
-  ['{"format":2}', 'its format is 2, not 1'],
+  ['{"format":3}', 'its format is 3, not 1 or 2'],
   ['{"format":1,"entries":[{"name":"a"}]}', 'no valid list of snapshots'],
 ])('refuses the catalog %s, and leaves the volume unlocked', async (text, message) => {
   const folder = await newFolder()
@@ -75,4 +75,19 @@ it('drops the snapshots of a missing image, which would read zeroes', async () =
   const onDropped = ({ name }: { name: string }) => void dropped.push(name)
   await using volume = await openSnapshotVolume(folder, { sizeBytes, writer, onDropped })
   expect([volume.snapshots, dropped]).toEqual([[], ['first']])
+})
+
+it('has a catalog of format 1 whenever all its snapshots have that format', async () => {
+  const folder = await newFolder()
+  const formats: (1 | 2)[] = [1, 2]
+  const snapshotFormat = (): 1 | 2 => formats.shift()!
+  await using volume = await openSnapshotVolume(folder, { sizeBytes, writer, snapshotFormat })
+  const catalog = (): Promise<string> => readFile(join(folder, 'snapshots/catalog.json'), 'utf8')
+  await volume.takeSnapshot('old')
+  const before = await catalog()
+  expect(before).toContain('"format":1')
+  await volume.takeSnapshot('new')
+  expect(await catalog()).toContain('"format":2')
+  await volume.removeSnapshot('new')
+  expect(await catalog()).toBe(before)
 })

@@ -15,6 +15,8 @@ export class Machine {
   /** Runs before each change of the directory, and may throw. */
   beforeChange: (what: string) => void = () => {}
   freeBytes: number = Infinity
+  /** The format of the next snapshot. */
+  format: 1 | 2 = 2
   live!: Opened
   volume!: LayeredVolume
   readonly #liveFiles = memoryFiles()
@@ -31,6 +33,7 @@ export class Machine {
     this.live = openUnreliable(this.#liveFiles, { sizeBytes, ...rest }, this.#boot++ === 0)
     return (this.volume = await LayeredVolume.open({
       ...{ live: this.live.volume, files: this.#files(), lost: rest.writer?.lost },
+      snapshotFormat: () => this.format,
       onDropped: ({ name }) => this.dropped.push(name),
     }))
   }
@@ -43,6 +46,13 @@ export class Machine {
     this.opened.clear()
   }
 
+  /** Ends the process. What it has not flushed to the files of snapshots can still be lost. */
+  async kill(): Promise<void> {
+    this.#boot++
+    for (const file of [this.live.image, this.live.sums, ...this.opened.values()]) file.kill()
+    await this.volume[Symbol.asyncDispose]()
+  }
+
   #files(): SnapshotFiles {
     const boot = this.#boot
     const change = async <Result>(what: string, work: () => Result): Promise<Result> => {
@@ -53,14 +63,19 @@ export class Machine {
     }
     const open = (name: string): UnreliableFile | undefined => {
       const file = this.stored.get(name)
-      return file && this.opened.set(name, new UnreliableFile(file, false)).get(name)
+      const next = file && (this.opened.get(name)?.reopen() ?? new UnreliableFile(file, false))
+      return next && this.opened.set(name, next).get(name)
     }
     return {
       readCatalog: async () => this.#catalog,
       writeCatalog: (catalog) => change('catalog', () => void (this.#catalog = catalog)),
       list: async () => [...this.stored.keys()],
       create: (name) =>
-        change(name, () => (this.stored.set(name, createMemoryFile()), open(name)!)),
+        change(name, () => {
+          this.stored.set(name, createMemoryFile())
+          this.opened.delete(name)
+          return open(name)!
+        }),
       open: async (name) => open(name),
       freeBytes: async () => this.freeBytes,
       remove: (name) => change(`remove ${name}`, () => void this.stored.delete(name)),
