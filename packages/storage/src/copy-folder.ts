@@ -1,6 +1,6 @@
 /** The files of one replica: those of `@mycelium/volume`, its dirty marks, and `copy.json`. */
-import { access, readdir, rm } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { access, readdir, rename, rm } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
 import {
   openPrivateFolder,
   readPrivateFile,
@@ -23,11 +23,12 @@ import {
   type SnapshotVolumeOptions,
 } from '@mycelium/volume'
 import { CHUNK_BYTES, readChunk, sumOfChunk } from './chunks.ts'
+import { abandonedIn } from './core/accept-loss.ts'
 import type { CopyHeader, DiskOperation, DiskResult } from './core/copy.ts'
 import { REGION_BYTES } from './core/disk-history.ts'
 import { DiskMap } from './core/disk-map.ts'
 import type { DiskWrite } from './core/disk-write.ts'
-import { DAMAGED, DONE, faultOf, partsOf, type Range } from './core/messages.ts'
+import { DAMAGED, DONE, faultOf, type Hello, partsOf, type Range } from './core/messages.ts'
 import { encodeJson, newUid } from './core/record.ts'
 import { StorageClosedError, StorageFormatError } from './errors.ts'
 import { BorrowedImage } from './native/borrowed-image.ts'
@@ -60,6 +61,8 @@ export const HEADER_FILE = 'copy.json'
 export const IMAGE_FILE = 'image'
 /** The name that `@mycelium/volume` gives the directory of snapshots. */
 const SNAPSHOTS_FOLDER = 'snapshots'
+/** The suffix of a directory that {@link setAside} has renamed. */
+export const SET_ASIDE = '.set-aside'
 const HEADER_BYTES_MAX = 1024
 /**
  * A fixed epoch for the block store. The real one is in `copy.json`, because it changes while the
@@ -164,7 +167,7 @@ export class CopyFolder {
   async #perform(operation: DiskOperation): Promise<DiskResult | void> {
     switch (operation.type) {
       case 'open':
-        return await this.#inTurn(() => this.#open(operation.sizeBytes))
+        return await this.#inTurn(() => this.#open(operation.sizeBytes, operation.hello))
       case 'save':
         return await this.#save(operation.header)
       case 'write':
@@ -222,10 +225,15 @@ export class CopyFolder {
     await rm(this.#folder, { recursive: true })
   }
 
-  async #open(sizeBytes: number): Promise<DiskResult> {
+  async #open(sizeBytes: number, hello?: Hello): Promise<DiskResult> {
     await openPrivateFolder(this.#folder)
     await this.#deps.reserve?.fill()
     const found = await readCopyHeader(this.#folder)
+    if (found && hello && hello.epoch >= found.promised && abandonedIn(hello.disk) === found.disk) {
+      await this.#close()
+      await setAside(this.#folder, found.disk)
+      return await this.#open(sizeBytes)
+    }
     // The header is created last, so a file missing beside it is lost and must not pass for empty.
     if (found) await Promise.all(this.#marksPaths.map((path) => access(path)))
     // Files that were deleted, or hidden by a mount, must not pass for those of this header.
@@ -313,6 +321,12 @@ async function hashesOf(volume: BlockVolume, range: Range): Promise<string[]> {
     }
   }
   return hashes
+}
+
+/** Renames a replica's directory, so that no owner opens it and no node erases it. */
+export async function setAside(folder: string, disk: string): Promise<void> {
+  await rename(folder, `${folder}.${disk}${SET_ASIDE}`)
+  await syncFolder(dirname(folder))
 }
 
 /** Reads `copy.json`. Returns undefined if the directory holds no replica. */

@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import type { Clock } from '@mycelium/interface'
 import { Alarm } from './alarm.ts'
 import { CopyFolder, type CopyFolderDeps, inspectCopy } from './copy-folder.ts'
+import { abandonedIn } from './core/accept-loss.ts'
 import { Copy, type CopyInput } from './core/copy.ts'
 import { REGION_BYTES } from './core/disk-history.ts'
 import { isSnapshotRequest } from './core/messages.ts'
@@ -80,7 +81,7 @@ export class ReplicaHost {
           )
         }
         isReader = false
-        if (request.type === 'hello') wantedDisk = request.disk
+        if (request.type === 'hello' && !abandonedIn(request.disk)) wantedDisk = request.disk
         this.#step(kept, { type: 'request', session, id, request })
       },
       close: () => {

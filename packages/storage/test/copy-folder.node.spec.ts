@@ -1,4 +1,4 @@
-import { mkdtempSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createSystemRandom } from '@mycelium/interface/system'
@@ -38,4 +38,23 @@ it('reopens its files when another replica directory has replaced them', async (
   const found = await files.perform({ type: 'read', ...range })
   await files.perform({ type: 'close' })
   expect(found).toEqual({ type: 'data', bytes })
+})
+
+it('sets abandoned files aside, but not for an owner that it has fenced', async () => {
+  const root = mkdtempSync(join(tmpdir(), 'copy-'))
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  const deps = { random: createSystemRandom(), openBlocks: openFileVolume }
+  const files = new CopyFolder(deps, join(root, 'copy'))
+  const [sizeBytes, disk] = [4096, 'a'.repeat(32)]
+  await files.perform({ type: 'open', sizeBytes })
+  await files.perform({ type: 'save', header: { disk, promised: 2n, failedBoot: '' } })
+  const namesAfter = async (epoch: bigint): Promise<string[]> => {
+    const hello = { type: 'hello', epoch, sizeBytes, disk: `old-${disk}`, isNew: false } as const
+    await files.perform({ type: 'open', sizeBytes, hello })
+    await files.perform({ type: 'close' })
+    return readdirSync(root).sort()
+  }
+  expect(await namesAfter(1n)).toEqual(['copy'])
+  expect(await namesAfter(3n)).toEqual(['copy', `copy.${disk}.set-aside`])
+  expect(await namesAfter(4n)).toHaveLength(2)
 })

@@ -41,6 +41,12 @@ export const FINDINGS = defineFindings({
     message: 'a replica cannot be read: {error}',
     fix: 'check the disk; if another replica is in sync, remove {path} and it is copied again',
   },
+  'replica-set-aside': {
+    scope: 'machine',
+    severity: 'warning',
+    message: 'a replica of volume {volume} has newer data that accept-loss gave up',
+    fix: 'copy what you need from the raw disk image {path}/image, then delete that directory',
+  },
   'replica-last': {
     code: 'replica-missing',
     scope: 'machine',

@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Clock, UnixMs } from '@mycelium/interface'
 import { unlessAborted, within } from '@mycelium/interface/system'
-import { HEADER_FILE, IMAGE_FILE, inspectCopy } from '../copy-folder.ts'
+import { HEADER_FILE, IMAGE_FILE, inspectCopy, SET_ASIDE } from '../copy-folder.ts'
 import { isCopyName } from '../data-path.ts'
 import type { PeerResponse } from './peer-rpc.ts'
 import { HUNG_MS } from './faults.ts'
@@ -68,6 +68,8 @@ export class LocalReplicas {
   volumes: ReadonlySet<string> = new Set()
   /** The error for each replica directory that the last scan could not read. */
   unreadable: ReadonlyMap<string, string> = new Map()
+  /** The directories that the last scan found set aside. */
+  setAside: readonly string[] = []
 
   constructor(deps: LocalReplicasDeps) {
     this.#deps = deps
@@ -94,7 +96,7 @@ export class LocalReplicas {
   /** Returns the additional space that the replicas would need if they were fully written. */
   async unwrittenBytes(): Promise<number> {
     let bytes = 0
-    for (const name of await this.#names()) {
+    for (const name of (await this.#names()).filter(isCopyName)) {
       const path = join(copiesFolderOf(this.#deps.folder), name, IMAGE_FILE)
       const image = await this.#read(() => stat(path).catch(() => undefined))
       if (image) bytes += Math.max(0, image.size - image.blocks * STAT_BLOCK_BYTES)
@@ -102,14 +104,16 @@ export class LocalReplicas {
     return bytes
   }
 
-  async #names(): Promise<string[]> {
-    return (await this.#read(() => listCopies(this.#deps.folder))).filter(isCopyName)
+  #names(): Promise<string[]> {
+    return this.#read(() => listCopies(this.#deps.folder))
   }
 
   async #scan(): Promise<string[]> {
     const scanned = new Map<string, Scanned>()
     const unreadable = new Map<string, string>()
-    const names = await this.#names()
+    const all = await this.#names()
+    const names = all.filter(isCopyName)
+    this.setAside = all.filter((name) => name.endsWith(SET_ASIDE))
     this.volumes = new Set(names.flatMap((name) => name.split('.', 1)))
     for (const name of names) {
       const found = await this.#read(() =>

@@ -1,5 +1,6 @@
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setAside } from '../copy-folder.ts'
 import { isLeftBehind } from '../core/plan-volume.ts'
 import { isCopyName } from '../data-path.ts'
 import { idsOf } from './definition.ts'
@@ -38,17 +39,27 @@ export class Sweeper {
       if (name.endsWith(ERASED)) await rm(path, { recursive: true, force: true })
       if (!isCopyName(name) || isKept(id) || !(await this.#isOrphan(id, uid, signal))) continue
       if (!(await this.#isSuperseded(id, name, signal))) continue
+      const abandoned = await this.#abandonedDisk(id, name, signal)
       // Check again with access barred. An owner that wants a replica here records that first.
       this.barred = id
       try {
         if (!(await this.#isOrphan(id, uid, signal))) continue
-        await rename(path, path + ERASED)
+        await (abandoned ? setAside(path, abandoned) : rename(path, path + ERASED))
       } finally {
         this.barred = undefined
       }
+      if (abandoned) continue
       await rm(path + ERASED, { recursive: true, force: true })
       this.#deps.logger.log('info', 'a replica that no volume needs was erased', { path })
     }
+  }
+
+  /** Returns the `disk` of a local replica, if its newer writes were given up. */
+  async #abandonedDisk(id: string, name: string, signal: AbortSignal): Promise<string | undefined> {
+    const { record } = await this.#deps.holders.leaseState(id, signal)
+    if (record?.abandoned === undefined) return undefined
+    const { disk } = await describeCopy(this.#folder, name)
+    return record.abandoned.some((one) => one.disk === disk) ? disk : undefined
   }
 
   /**

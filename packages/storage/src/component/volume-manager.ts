@@ -217,6 +217,11 @@ export class VolumeManager implements AsyncDisposable {
       ...unreadable.map(([name, error]) =>
         FINDINGS['replica-unreadable']({ path: join(copiesFolderOf(folder), name), error }),
       ),
+      ...this.#local.setAside.map((name) => {
+        const [id = ''] = name.split('.')
+        const volume = this.#reconcilers.get(id)?.volume.name ?? id
+        return FINDINGS['replica-set-aside']({ volume, path: join(copiesFolderOf(folder), name) })
+      }),
       ...replicaFaults(troubles, folder),
     ]
   }

@@ -1,17 +1,38 @@
 import type { NodeId } from '@mycelium/interface'
-import { type CopyRecord, isInSync, type VolumeRecord } from './record.ts'
+import { COPIES_MAX } from '../constants.ts'
+import { copyOn, type CopyRecord, isInSync, type VolumeRecord } from './record.ts'
+
+/** With a disk's id, this fills a word of a message. An older release sees an unknown disk. */
+const ABANDONED = 'old-'
 
 /**
  * Returns the record in which the replica on `node` is the only one in sync.
  *
- * Marks are never cleared while a replica is out of sync. A former replica that returns is
- * therefore compared wherever it may differ, and its newer writes are undone.
+ * The replicas that may have newer writes are abandoned: their nodes count as having no files. A
+ * node that returns sets those files aside, and gets a full copy.
  */
 export function acceptLoss(record: VolumeRecord, node: NodeId): VolumeRecord {
+  const since = copyOn(record, node)?.behind?.since ?? 0
+  const newer = record.copies
+    .filter((copy) => copy.node !== node && copy.disk !== '')
+    .filter((copy) => isInSync(copy) || (copy.behind?.since ?? 0) > since)
+    .map((copy) => ({ node: copy.node, disk: copy.disk }))
   const copies = record.copies.map(({ behind: _, ...copy }): CopyRecord => {
     if (copy.node === node) return { ...copy, state: 'in-sync' }
-    return isInSync(copy) ? { ...copy, state: 'stale' } : copy
+    const isNewer = newer.some((one) => one.node === copy.node)
+    return isNewer ? { ...copy, disk: '', boot: '', state: 'stale' } : copy
   })
+  const abandoned = [...(record.abandoned ?? []), ...newer].slice(-COPIES_MAX)
   // No user may resume with what it remembers of the lost writes.
-  return { ...record, continuity: record.continuity + 1, copies }
+  return { ...record, continuity: record.continuity + 1, copies, abandoned }
+}
+
+/** Returns the id of the files that a `hello` with this `disk` tells its replica to set aside. */
+export const abandonedIn = (disk: string): string | undefined =>
+  disk.startsWith(ABANDONED) ? disk.slice(ABANDONED.length) : undefined
+
+/** Returns the `disk` with which an owner greets the replica on a node. */
+export function diskToGreet(record: VolumeRecord, node: NodeId): string {
+  const abandoned = record.abandoned?.findLast((one) => one.node === node)
+  return copyOn(record, node)?.disk || (abandoned ? ABANDONED + abandoned.disk : '')
 }

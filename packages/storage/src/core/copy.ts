@@ -36,8 +36,11 @@ export interface CopyHeader {
 export type DiskOperation =
   | Change
   | Query
-  /** Opens the replica, creating it if needed. It may be open already. */
-  | { readonly type: 'open'; readonly sizeBytes: number }
+  /**
+   * Opens the replica, creating it if needed. It may be open already. If a `hello` that is not
+   * outdated names its files as abandoned, it sets them aside first.
+   */
+  | { readonly type: 'open'; readonly sizeBytes: number; readonly hello?: Hello }
   | { readonly type: 'save'; readonly header: CopyHeader }
   | { readonly type: 'mark'; readonly regions: readonly number[] }
   | { readonly type: 'unmark'; readonly keep: readonly number[] }
@@ -245,7 +248,7 @@ export class Copy {
 
   *#greet(job: Job, hello: Hello): Procedure<Reply> {
     const { epoch, sizeBytes } = hello
-    const opened = yield* this.#withRoom(job, { type: 'open', sizeBytes })
+    const opened = yield* this.#withRoom(job, { type: 'open', sizeBytes, hello })
     if (opened.type !== 'opened') return opened
     const { disk, promised, failedBoot } = (this.#header = opened.header)
     if (failedBoot === this.#boot) return faultOf('failed')

@@ -67,6 +67,11 @@ export interface VolumeRecord extends Required<Omit<VolumeSpec, 'key'>> {
   readonly continuity: number
   readonly copies: readonly CopyRecord[]
   /**
+   * The last replicas whose newer writes were given up, oldest first. A release that ignores this
+   * list overwrites or erases them.
+   */
+  readonly abandoned?: readonly Pick<CopyRecord, 'node' | 'disk'>[]
+  /**
    * The addresses of the clients that may still write, which the next owner must fence. Only a
    * volume in external storage has this list, and it has no `copies`.
    */

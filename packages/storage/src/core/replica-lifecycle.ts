@@ -1,6 +1,7 @@
 /**
  * The lifecycle of a replica at its owner: connect, catch up, follow, and reconnect after a loss.
  */
+import { diskToGreet } from './accept-loss.ts'
 import { equalize, markedOn } from './equalize.ts'
 import type { OwnerState, Peer } from './owner-state.ts'
 import type { Procedure } from './procedures.ts'
@@ -50,7 +51,7 @@ function* greet(state: OwnerState, peer: Peer, session: Session): Procedure {
     type: 'hello',
     epoch: config.epoch,
     sizeBytes,
-    disk: diskOf(),
+    disk: diskToGreet(state.proposed ?? state.record, peer.node),
     isNew: false,
   })
   if (reply.type !== 'welcome' || session.isEnded) return

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import {
   chmodSync,
+  globSync,
   readFileSync,
   renameSync,
   rmSync,
@@ -132,7 +133,7 @@ describe.concurrent('a missing replica', () => {
 })
 
 describe.concurrent('the loss of the last replica in sync', () => {
-  test('is reported and can be accepted; a returning replica is resynced', async ({ expect }) => {
+  test('is reported and can be accepted; a returning replica is set aside', async ({ expect }) => {
     await using pair = await startPair(data)
     const { ann, bob } = pair
     const accept = (from?: string) => ann.ask('volume.accept-loss', { name: NAME, from })
@@ -154,6 +155,11 @@ describe.concurrent('the loss of the last replica in sync', () => {
     await bob.start()
     await ann.until('healthy')
     expect(imageOf(bob, data).equals(data)).toBe(true)
+    await eventually(() => expect(bob.faults).toMatch(/^replica-set-aside: .* volume web [^\n]*$/))
+    const [aside = ''] = globSync(`${bob.replica}.*.set-aside`)
+    expect(readFileSync(join(aside, 'image')).subarray(0, later.length)).toEqual(later)
+    rmSync(aside, { recursive: true })
+    await eventually(() => expect(bob.faults).toBe(''))
   })
 })
 

@@ -1,3 +1,4 @@
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NodeId } from '@mycelium/interface'
 import { expect, test } from 'vitest'
@@ -41,3 +42,18 @@ test.for(['erased', 'older'])(
     expect(await sweep(network, A, await network.engine(B).status(ID))).toBe(0)
   },
 )
+
+test('an abandoned replica that was replaced meanwhile is set aside, and not erased', async () => {
+  await using network = await Network.of([A, B])
+  await network.engine(A).create(ID, { sizeBytes: MIB }, [A, B])
+  await network.open(B)
+  await network.release()
+  const abandoned = (await network.engine(B).status(ID)).copies.filter(({ node }) => node === A)
+  await network.stop(A)
+  await (await network.open(B)).moveTo([B])
+  await network.release()
+  await sweep(network, A, { ...(await network.engine(B).status(ID)), abandoned })
+  expect(readdirSync(join(network.root, A, 'copies'))).toEqual([
+    expect.stringMatching(/[.]set-aside$/),
+  ])
+})
