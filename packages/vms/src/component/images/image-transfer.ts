@@ -17,6 +17,13 @@ const FILE_BYTES_MAX = 4 * 2 ** 30
 const DISK_BYTES_MAX = 64 * 2 ** 40
 /** The size of the offset before each piece of a disk. All-zero pieces are not sent. */
 const OFFSET_BYTES = 8
+/** The size of a piece, if the channel allows it. Both ends hold several copies of one. */
+const PIECE_BYTES = 2 ** 20
+/**
+ * The most pieces that are unacknowledged, which is enough for 1 Gbit/s at a round trip of 100 ms.
+ * The channel alone would buffer 64 MiB for each node that fetches an image.
+ */
+export const PIECES_MAX = 12
 
 const sizes = z.object({
   kernelArguments: z.string().max(4_096),
@@ -34,10 +41,13 @@ export async function sendImage(image: BootImage, channel: BulkChannel): Promise
     ...(diskPath !== undefined && { diskBytes: await bytesOf(diskPath) }),
   }
   await channel.send(Buffer.from(JSON.stringify(head)))
-  for (const path of [kernelPath, initrdPath]) {
-    for await (const piece of piecesOf(path, channel)) await channel.send(piece)
+  const underWay: Promise<void>[] = []
+  const pieceBytes = Math.min(PIECE_BYTES, channel.messageBytesMax - OFFSET_BYTES)
+  for await (const piece of piecesOf(image, pieceBytes)) {
+    const { promise, resolve: onReleased } = Promise.withResolvers<void>()
+    await channel.send(piece, { onReleased })
+    if (underWay.push(promise) === PIECES_MAX) await underWay.shift()
   }
-  if (diskPath !== undefined) await sendDisk(diskPath, channel)
 }
 
 /**
@@ -65,9 +75,14 @@ async function bytesOf(path: string): Promise<number> {
   return (await stat(path)).size
 }
 
-/** Reads a file in pieces that fit into one message together with an offset. */
-function piecesOf(path: string, { messageBytesMax }: BulkChannel): AsyncIterable<Buffer> {
-  return createReadStream(path, { highWaterMark: messageBytesMax - OFFSET_BYTES })
+/** Yields the messages that follow the sizes. */
+async function* piecesOf(
+  { kernelPath, initrdPath, diskPath }: BootImage,
+  pieceBytes: number,
+): AsyncIterable<Buffer> {
+  for (const path of [kernelPath, initrdPath])
+    yield* createReadStream(path, { highWaterMark: pieceBytes })
+  if (diskPath !== undefined) yield* diskPiecesOf(diskPath, pieceBytes)
 }
 
 /** Writes the next `bytes` bytes from the channel into a new file. */
@@ -87,9 +102,8 @@ async function keep(
   }
 }
 
-async function sendDisk(path: string, channel: BulkChannel): Promise<void> {
+async function* diskPiecesOf(path: string, chunkBytes: number): AsyncIterable<Buffer> {
   let offset = 0
-  const chunkBytes = channel.messageBytesMax - OFFSET_BYTES
   for await (const piece of readSparse(path, { chunkBytes })) {
     if (typeof piece === 'number') {
       offset += piece
@@ -98,7 +112,7 @@ async function sendDisk(path: string, channel: BulkChannel): Promise<void> {
     const head = Buffer.alloc(OFFSET_BYTES)
     head.writeBigUInt64BE(BigInt(offset))
     offset += piece.length
-    await channel.send(Buffer.concat([head, piece]))
+    yield Buffer.concat([head, piece])
   }
 }
 
