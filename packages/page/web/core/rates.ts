@@ -30,3 +30,13 @@ export function ratesOf<Slot extends { readonly at: number; readonly ms: number 
   }
   return points
 }
+
+/**
+ * Returns the top of a graph's scale. It cuts off the highest twentieth of the rates if they are
+ * far above the others, or one deploy or backup would flatten the rest of the day.
+ */
+export function scaleOf(points: readonly (readonly [number, number | null])[]): number {
+  const rates = points.flatMap(([, rate]) => rate ?? []).sort((one, other) => other - one)
+  const [peak = 0, usual = 0] = [rates[0], rates[Math.floor(rates.length / 20)]]
+  return Math.max(1, usual > 0 ? Math.min(peak, 2 * usual) : peak)
+}

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact'
 import type { Result } from '../../client/commands.ts'
 import { useCommand } from '../../client/use-command.ts'
-import { ratesOf } from '../../core/rates.ts'
+import { ratesOf, scaleOf } from '../../core/rates.ts'
 import { bytesText, durationText } from '../../core/text.ts'
 import { Card, Facts, Loaded } from '../../parts/layout.tsx'
 import { useModule } from '../../parts/lazy.ts'
@@ -52,9 +52,10 @@ function Measured({ report, day }: { readonly report: Report; readonly day: Cost
       <Loaded query={useModule(() => import('../../parts/graph.tsx'))}>
         {({ Graph }) => (
           <div class="columns">
-            {GRAPHS.filter(({ of }) => of(day) !== undefined).map(({ label, of, format }) => (
-              <Graph key={label} label={label} points={ratesOf(report, of)} format={format} />
-            ))}
+            {GRAPHS.filter(({ of }) => of(day) !== undefined).map(({ label, of, format }) => {
+              const points = ratesOf(report, of)
+              return <Graph key={label} {...{ label, points, format }} max={scaleOf(points)} />
+            })}
           </div>
         )}
       </Loaded>
