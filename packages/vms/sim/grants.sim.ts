@@ -1,8 +1,8 @@
 /**
  * Simulates the memory of guests with a ceiling on three machines, with the real ledgers and guest
  * cores. Containers grow and shrink, some without end. Messages are late, out of order or lost.
- * Daemons restart, and machines lose power. Some guests are cold: they boot on another machine after
- * a failure, and may lose their lease while their QEMU still has its memory.
+ * Daemons restart, and machines lose power. Some guests are cold: they boot on another machine
+ * after a failure, and may lose their lease while their QEMU still has its memory.
  *
  * Safety: on each machine, what its guests could use now or after a takeover fits into its memory.
  * No guest that obeys its balloon is paused. Liveness: once all is quiet, every guest has what it
