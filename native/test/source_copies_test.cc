@@ -106,13 +106,29 @@ TEST("source: only a quiet one drops copies, and keeps those of the pages that i
   };
   touch(0, kPages);
   CHECK_EQ(copies_after_trim(), kPages);
-  touch(0, 50);
+  touch(0, kPages / 2);
   CHECK_EQ(copies_after_trim(), kPages);
+  touch(0, 60);
+  CHECK_EQ(copies_after_trim(), 60U);
   touch(100, 10);
   CHECK_EQ(copies_after_trim(), 10U);
   CHECK_EQ(touch(100, 10).words, 10U);
   CHECK_EQ(touch(0, 10).raw, 10U);
   CHECK_EQ(touch(0, 10).words, 10U);
+}
+
+TEST("source: a trim never moves many copies") {
+  for (const size_t count : {39, 40}) {
+    Bench bench({.pages = 10, .part = 1}, false);
+    bench.source.Seed();
+    for (const size_t written : {kPages, count}) {
+      for (size_t page = 0; page < written; ++page) ++bench.Write(page)[0];
+      bench.source.Capture();
+      bench.source.Encode({});
+      bench.source.Trim();
+    }
+    CHECK_EQ(bench.source.copied_pages(), count < 40 ? count : kPages);
+  }
 }
 
 // As a primary does it: fills between writes and epochs, then one epoch that brings the rest.

@@ -17,6 +17,8 @@ namespace {
 
 // The unit of st_blocks, whatever the file system's block size (stat(2)).
 constexpr size_t kStatBlockBytes = 512;
+// Trim moves less than this multiple of `CopyBound::pages`, because it delays the next capture.
+constexpr size_t kMovedBounds = 4;
 
 }  // namespace
 
@@ -274,8 +276,10 @@ std::unique_ptr<PageCache> Source::Trim() {
   pool_->Trim();
   const PageBitmap recent = std::exchange(recent_, PageBitmap(pages()));
   const size_t count = recent.Count();
-  // Moving the copies is worth it only if it frees a quarter of them.
-  if (count >= bound_.pages || 4 * count >= 3 * copies_.count()) return nullptr;
+  // Moving the copies must free a quarter of them, or half if there are many to move.
+  const size_t quarters_kept = count < bound_.pages ? 3 : 2;
+  if (count >= kMovedBounds * bound_.pages) return nullptr;
+  if (4 * count >= quarters_kept * copies_.count()) return nullptr;
   auto other = std::make_unique<PageCache>(pages());
   recent.ForEach([&](size_t page) {
     const uint8_t* const copy = copies_.Find(page);

@@ -96,8 +96,8 @@ class Source {
   // the shadow, it is reported as changed no later than the encoding of the next capture that
   // starts after this call. Throws NotSeededError, std::out_of_range, std::bad_alloc.
   ShadowEncoding EncodeShadow(PageBitmap pages, const EncodeOptions& options);
-  // Frees the chunk buffers that were not needed since the last call. If fewer pages were encoded
-  // since then than always have copies, only those keep theirs. Returns the old copies, or null,
+  // Frees the chunk buffers that were not needed since the last call. If few pages were encoded
+  // since then, compared with the copies, only those keep theirs. Returns the old copies, or null,
   // because freeing them can take long. Throws SystemFailure or std::bad_alloc, and loses nothing.
   std::unique_ptr<PageCache> Trim();
 
