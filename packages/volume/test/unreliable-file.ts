@@ -142,13 +142,13 @@ export class UnreliableFile implements StoredFile {
     }
   }
 
-  /** Simulates the end of the process, after which only `reopen` works. */
+  /** Simulates the end of the process, after which only `inNextProcess` works. */
   kill(): void {
     this.#isLost = true
   }
 
   /** Opens the file in the next process. What was not synced stays so. */
-  reopen(): UnreliableFile {
+  inNextProcess(): UnreliableFile {
     const next = new UnreliableFile(this.#file, false)
     next.#before = new Map([...this.#before, ...this.#syncing])
     return next

@@ -63,7 +63,8 @@ export class Machine {
     }
     const open = (name: string): UnreliableFile | undefined => {
       const file = this.stored.get(name)
-      const next = file && (this.opened.get(name)?.reopen() ?? new UnreliableFile(file, false))
+      const next =
+        file && (this.opened.get(name)?.inNextProcess() ?? new UnreliableFile(file, false))
       return next && this.opened.set(name, next).get(name)
     }
     return {
