@@ -204,6 +204,7 @@ export class SimReplica implements DriverPorts<CommandResult> {
         get leader() {
           return server.leader
         },
+        epochFloor: () => this.state.epochFloor,
         leaseFrame: (from, frame, now) => {
           server.leaseFrame(from, frame, now)
           this.#turnSoon()

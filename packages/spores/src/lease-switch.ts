@@ -1,7 +1,7 @@
 import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
 import type { LeaseClientFrame, LeaseServerFrame } from '@mycelium/lease/core'
 import type { LeaseTransport } from './client/ports.ts'
-import { LEASE_CLIENTS_MAX, LEASE_SILENT_MS } from './constants.ts'
+import { EPOCHS_PER_GENERATION, LEASE_CLIENTS_MAX, LEASE_SILENT_MS } from './constants.ts'
 import type { LeaseLoop } from './lease-loop.ts'
 import {
   decodeLeaseMessage,
@@ -22,6 +22,8 @@ export interface LeaseSwitchDeps {
     gone(node: NodeId, now: MonotonicMs): void
     /** The leader, as far as this replica knows. */
     readonly leader?: NodeId | undefined
+    /** Returns where the fencing epochs of this replica's generation begin. */
+    epochFloor(): bigint
   }
 }
 
@@ -33,6 +35,8 @@ interface Client {
   received: number
   sent: number
   heardAt: MonotonicMs
+  /** Until when it is sent elsewhere, because it holds a lease of a later generation. */
+  shunnedUntil: MonotonicMs
 }
 
 /**
@@ -66,8 +70,7 @@ export class LeaseSwitch {
     for (const [node, client] of this.#clients) {
       client.received = 0
       client.sent = 0
-      if (isInCharge) this.#welcome(node, client)
-      else this.#sendElsewhere(node)
+      this.#answer(node, client)
     }
   }
 
@@ -117,12 +120,12 @@ export class LeaseSwitch {
       received: isSame ? known.received : 0,
       sent: isSame ? known.sent : 0,
       heardAt: now,
+      shunnedUntil: known?.shunnedUntil ?? -Infinity,
     }
     this.#clients.delete(from)
     this.#clients.set(from, client)
     this.#arm()
-    if (this.#isInCharge) this.#welcome(from, client)
-    else this.#sendElsewhere(from)
+    this.#answer(from, client)
   }
 
   #frame(from: NodeId, link: number, frame: LeaseClientFrame): void {
@@ -133,8 +136,17 @@ export class LeaseSwitch {
     const client = this.#clients.get(from)
     // The frame is from an old or unknown link. The client's next hello sorts that out.
     if (client?.link !== link) return
+    const { clock, server } = this.#deps
+    const now = clock.now()
+    // This group knows nothing of a lease that was granted after a restore, and would call it lost.
+    const epoch = 'request' in frame && 'epoch' in frame.request ? frame.request.epoch : 0n
+    if (epoch >= server.epochFloor() + EPOCHS_PER_GENERATION) {
+      client.shunnedUntil = now + LEASE_SILENT_MS
+      server.gone(from, now)
+    }
+    if (now < client.shunnedUntil) return this.#sendElsewhere(from)
     client.received++
-    this.#deps.server.leaseFrame(from, frame, this.#deps.clock.now())
+    server.leaseFrame(from, frame, now)
   }
 
   /** Evicts a silent client if the table is full. Returns false if none is silent. */
@@ -167,8 +179,10 @@ export class LeaseSwitch {
     })
   }
 
-  #welcome(to: NodeId, { link, beat, received, sent }: Client): void {
-    this.#send(to, { type: 'welcome', link, beat, received, sent })
+  /** Tells a client whether this replica grants its leases. */
+  #answer(to: NodeId, { link, beat, received, sent, shunnedUntil }: Client): void {
+    if (!this.#isInCharge || this.#deps.clock.now() < shunnedUntil) this.#sendElsewhere(to)
+    else this.#send(to, { type: 'welcome', link, beat, received, sent })
   }
 
   #sendElsewhere(to: NodeId): void {

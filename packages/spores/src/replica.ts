@@ -183,6 +183,7 @@ export class Replica implements LocalServer, AsyncDisposable {
         get leader() {
           return server.leader
         },
+        epochFloor: () => this.state.epochFloor,
         leaseFrame: (from, frame, now) => {
           server.leaseFrame(from, frame, now)
           this.#flushSoon() // the request may have set a new earliest deadline

@@ -68,10 +68,15 @@ export class RivalGroups {
     this.#deps = deps
   }
 
-  /** Follows the connections until `signal` aborts. A lone founder asks each new peer at once. */
+  /**
+   * Follows the connections until `signal` aborts. A lone founder asks each new peer at once. Any
+   * other replica asks its voters, because one of them may have been restored meanwhile.
+   */
   follow(transport: MessageTransport, signal: AbortSignal): void {
     const greet = (peer: NodeId): void => {
-      if (this.#deps.own()?.isSolo) void this.ask(peer)
+      const own = this.#deps.own()
+      const isVoter = own?.raft.membership.voters.some((voter) => nodeOf(voter) === peer)
+      if (own?.isSolo || isVoter) void this.ask(peer)
     }
     const forget = (peer: NodeId): void => void this.#groups.delete(peer)
     transport.addEventListener('peer:up', ({ detail }) => greet(detail.peer), { signal })
@@ -99,7 +104,7 @@ export class RivalGroups {
     const own = this.#deps.own()
     if (own === undefined || view === undefined) return view
     const meeting = judgeMeeting(own, view)
-    if (meeting === 'yield') this.#deps.found(view)
+    if (meeting === 'yield' || meeting === 'follow') this.#deps.found(view)
     if (meeting === 'conflict' && !isKnown) {
       const fields = { own: own.group, rival: view.group, peer }
       this.#deps.logger.log('error', 'a peer belongs to another group of the shared state', fields)

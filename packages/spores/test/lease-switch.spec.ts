@@ -2,9 +2,15 @@ import type { NodeId } from '@mycelium/interface'
 import { createVirtualClock } from '@mycelium/simulator'
 import { describe, expect, it } from 'vitest'
 import type { LeaseTransport } from '../src/client/ports.ts'
-import { LEASE_BEAT_MS, LEASE_CLIENTS_MAX, LEASE_SILENT_MS } from '../src/constants.ts'
+import {
+  EPOCHS_PER_GENERATION,
+  LEASE_BEAT_MS,
+  LEASE_CLIENTS_MAX,
+  LEASE_SILENT_MS,
+} from '../src/constants.ts'
 import { decodeLeaseMessage, encodeLeaseMessage } from '../src/lease-wire.ts'
 import { A, B, Member, reply, Scene, SELF } from './client/link-scene.ts'
+import { token } from './core/leader-leases-kit.ts'
 
 describe('the member side of lease links', () => {
   it('answers frames with a redirect while it is not the serving leader', async () => {
@@ -22,6 +28,25 @@ describe('the member side of lease links', () => {
     own?.send(A, encodeLeaseMessage({ type: 'client', link: 1, frame }))
     await scene.elapse(1)
     expect(said).toEqual(['b', 'b'])
+  })
+
+  it('sends the holder of a lease from a restored group back to that group', async () => {
+    await using scene = await Scene.linked()
+    const renew = (epoch: bigint): void => {
+      const claim = { name: 'n', holder: SELF, epoch, token: token(1) }
+      scene.link.send({ id: 1, request: { op: 'renew', ...claim } })
+    }
+    renew(EPOCHS_PER_GENERATION - 1n)
+    renew(EPOCHS_PER_GENERATION)
+    await scene.elapse(1)
+    scene.leaders.find(A)
+    await scene.elapse(1)
+    expect(scene.a.heard.filter((one) => one.includes('asks'))).toEqual(['self asks 1'])
+    expect(scene.log).toEqual(['down'])
+    await scene.elapse(LEASE_SILENT_MS)
+    scene.leaders.find(A)
+    await scene.elapse(1)
+    expect(scene.log).toEqual(['down', 'up'])
   })
 
   it('never redirects to itself', async () => {

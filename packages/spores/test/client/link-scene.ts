@@ -58,6 +58,7 @@ export class Member {
         get leader() {
           return member.leader
         },
+        epochFloor: () => 0n,
         leaseFrame: (from, frame) => this.heard.push(`${from} ${describeFrame(frame)}`),
         gone: (node) => this.heard.push(`${node} gone`),
       },
