@@ -2,7 +2,11 @@ import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it } from 'vitest'
 import type { HostState } from '../../../src/component/channels/host-wire.ts'
 import { REPAIRED_SHOWN_MS } from '../../../src/component/health/recent-fault.ts'
-import { StallCheck, type StalledVm } from '../../../src/component/health/stall-check.ts'
+import {
+  HANDOVER_MS,
+  StallCheck,
+  type StalledVm,
+} from '../../../src/component/health/stall-check.ts'
 
 const ACTIVE: HostState = { role: 'active', text: 'runs it' }
 const HUNG: HostState = { ...ACTIVE, isDiskHung: true }
@@ -27,11 +31,20 @@ it('says why a standby is out, for as long as it is', () => {
 
 it('follows a hung disk through the handover, and shows it for a while afterwards', async () => {
   const { clock, messages } = create()
-  expect(messages(HUNG).join()).toMatch(/stays here, because no standby with a working disk/)
+  expect(messages(HUNG)).toEqual([])
   expect(messages({ ...HUNG, role: 'ended' }).join()).toMatch(/hangs, so it was handed to a/)
   expect(messages(undefined)).toEqual(['the disk of VM db hung, and it was handed to a standby'])
   await clock.advance(REPAIRED_SHOWN_MS)
   expect(messages(undefined)).toEqual([])
+})
+
+it('says that a guest stays only when no standby has taken over in time', async () => {
+  const { clock, messages } = create()
+  messages(HUNG)
+  await clock.advance(HANDOVER_MS - 1)
+  expect(messages(HUNG)).toEqual([])
+  await clock.advance(1)
+  expect(messages(HUNG).join()).toMatch(/stays here, because no standby with a working disk/)
 })
 
 it('says that a guest stays because a move would lose data', () => {
