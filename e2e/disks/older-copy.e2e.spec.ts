@@ -1,4 +1,4 @@
-/** Runs programs/older-copy.ts, in which guests boot from an older copy of their disk. */
+/** Runs the programs in which guests boot from an older copy of their disk. */
 import { prepareComposeGuest, prepareContainerArchive } from '@mycelium/images'
 import { ONLY_LONG } from '@mycelium/test-support/long-form'
 import { describe, it } from 'vitest'
@@ -14,6 +14,10 @@ describe.skipIf(NOT_TRIED)(`an older copy of a disk${NOT_TRIED}`, { timeout: 1_8
 
   it.skipIf(ONLY_LONG)(`boots a VM whose host was only cut off${ONLY_LONG}`, async ({ signal }) => {
     console.log(await runContained('older-copy', signal, 'vm', 'link'))
+  })
+
+  it.skipIf(ONLY_LONG)(`keeps the newer one after a restore${ONLY_LONG}`, async ({ signal }) => {
+    console.log(await runContained('restored-state', signal))
   })
 
   it.skipIf(ONLY_LONG)(`boots a project${ONLY_LONG}`, async ({ signal }) => {

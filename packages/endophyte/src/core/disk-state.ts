@@ -3,7 +3,9 @@
  * guest may boot from that copy after all hosts with its memory have failed.
  */
 import type { FencingEpoch, NodeId } from '@mycelium/interface'
+import type { DiskEnd } from '@mycelium/storage/core'
 import { DiskError } from '../errors.ts'
+import { ALL_EPOCHS } from './resync.ts'
 import type { VmRecord } from './vm-record.ts'
 
 /** What one host's copy of a VM's disk contains. */
@@ -72,4 +74,30 @@ export function holdsAll(state: DiskState, { epoch, record }: LastLease, self: N
   // A lease store that was restored from a backup does not know the later leases.
   if (state.kind === 'used' && state.fencing >= epoch) return true
   return record.inSync.includes(self)
+}
+
+/** Returns the generation of a lease epoch or version. A restore of the leases raises it. */
+export function generationOfEpoch(epoch: bigint): bigint {
+  return epoch >> 32n
+}
+
+/**
+ * Returns true if a copy may have writes that the guest's disk lacks only because the lease store
+ * was restored, and has forgotten who had them (ADR 169).
+ *
+ * @param state - for a replica, with its last checkpoint
+ * @param ends - the leases that the guest's disk descends from, oldest first, and then its own
+ */
+export function mayBeAhead(state: DiskState, ends: readonly DiskEnd[]): boolean {
+  const current = ends.at(-1)?.fencing
+  if (state.kind === 'incomplete' || state.fencing === 0n || current === undefined) return false
+  if (state.fencing > current) return true
+  const generation = generationOfEpoch(state.fencing)
+  // A later lease of the same generation was granted by a store that knew of this copy.
+  const last = state.kind === 'replica' ? state.epoch : ALL_EPOCHS
+  return !ends.some(
+    ({ fencing, epoch }) =>
+      generationOfEpoch(fencing) === generation &&
+      (fencing > state.fencing || (fencing === state.fencing && epoch >= last)),
+  )
 }

@@ -146,6 +146,12 @@ export interface DiskInit extends DiskContent {
    * @default []
    */
   readonly earlierSizes?: readonly number[]
+  /**
+   * If true, a standby does not overwrite a copy that may be newer than the guest's disk because
+   * the lease store was restored. It ends instead, and renames the directory to `FOLDER.EPOCH`.
+   * @default false
+   */
+  readonly setsAsideNewer?: boolean
 }
 
 /**

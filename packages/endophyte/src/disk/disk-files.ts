@@ -1,11 +1,12 @@
 /** Locates and inspects the files in the directory of a VM's disk. */
 import type { BigIntStats } from 'node:fs'
-import { open, rm, stat, utimes } from 'node:fs/promises'
-import { join } from 'node:path'
-import { readPrivateFile } from '@mycelium/disk'
-import type { UnixMs } from '@mycelium/interface'
-import { decodeDiskState, type DiskState } from '../core/disk-state.ts'
+import { open, rename, rm, stat, utimes } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { readPrivateFile, syncFolder } from '@mycelium/disk'
+import type { FencingEpoch, UnixMs } from '@mycelium/interface'
+import { decodeDiskState, type DiskState, mayBeAhead } from '../core/disk-state.ts'
 import type { DiskInit } from '../core/qemu-command.ts'
+import { ALL_EPOCHS } from '../core/resync.ts'
 import { DiskError } from '../errors.ts'
 
 const STATE_BYTES_MAX = 4_096
@@ -53,6 +54,30 @@ export async function readDiskTime({
 /** Sets that time again after a recovery, which writes old data anew. */
 export async function restoreDiskTime({ image, journal }: DiskPaths, at: UnixMs): Promise<void> {
   for (const path of [image, journal]) await utimes(path, new Date(), new Date(at))
+}
+
+/** Returns the directory in which a copy that was last written under this lease is set aside. */
+export function asideFolderOf(folder: string, fencing: FencingEpoch): string {
+  return `${folder}.${fencing}`
+}
+
+/** Durably renames the directory of a closed disk, so that a blank one takes its place. */
+export async function moveAside(folder: string, fencing: FencingEpoch): Promise<void> {
+  await rename(folder, asideFolderOf(folder, fencing))
+  await syncFolder(dirname(folder))
+}
+
+/**
+ * Sets a closed copy aside if it is from before a restore of the lease store, and so may have
+ * writes that the guest lacks. Call it before such a copy is replaced or deleted.
+ *
+ * @param epoch - the VM's last lease epoch
+ */
+export async function setAsideIfAhead(init: DiskInit, epoch: FencingEpoch): Promise<void> {
+  const state = await readDiskState(init).catch(() => undefined)
+  if (state === undefined || state.kind === 'incomplete') return
+  if (mayBeAhead(state, [{ fencing: epoch, epoch: ALL_EPOCHS }]))
+    await moveAside(init.folder, state.fencing)
 }
 
 export async function readStateFile({ state }: DiskPaths): Promise<DiskState | undefined> {

@@ -139,6 +139,11 @@ export class DiskFolder {
     return this.#isMissing
   }
 
+  /** See {@link DiskParts.backdate}. */
+  async backdate(at: MonotonicMs): Promise<void> {
+    await this.#parts.backdate?.(at)
+  }
+
   /** Durably marks every region as possibly different from the other copies. */
   async markAll(): Promise<void> {
     await this.marks.change(() => DiskMap.full(this.volume.sizeBytes, REGION_BYTES))

@@ -16,6 +16,7 @@ import {
   identifyFiles,
   readDiskTime,
   readStateFile,
+  restoreDiskTime,
   statIfThere,
 } from './disk-files.ts'
 import { Journal } from './journal.ts'
@@ -34,6 +35,8 @@ export interface DiskParts {
   writeState(bytes: Uint8Array): Promise<void>
   /** Returns true if the files were removed or replaced since they were opened. */
   areGone(hasStateFile: boolean): Promise<boolean>
+  /** Dates the content back to this time, unless it is older. Never rejects. */
+  backdate?(at: MonotonicMs): Promise<void>
   now(): MonotonicMs
   readonly limits?: WriteBackLimits & ResyncLimits
 }
@@ -84,7 +87,13 @@ export async function openDiskParts(
     areGone: async (hasStateFile) =>
       (hasStateFile && !(await statIfThere(paths.state))) ||
       (await identifyFiles(paths)) !== identity,
+    // A failing disk is reported by the next write.
+    backdate: (at) => backdate(init, Date.now() - (performance.now() - at)).catch(() => {}),
     now: () => performance.now(),
   }
   return { parts, hasMarks, writtenAt }
+}
+
+async function backdate(init: DiskInit, at: UnixMs): Promise<void> {
+  if (((await readDiskTime(init)) ?? 0) > at) await restoreDiskTime(diskPathsIn(init.folder), at)
 }

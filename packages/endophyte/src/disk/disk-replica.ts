@@ -4,7 +4,7 @@ import { errorOf } from '@mycelium/interface/errors'
 import { Serial } from '@mycelium/interface/serial'
 import type { Region } from '@mycelium/ram'
 import { chunksOf, groupChunks } from '@mycelium/storage'
-import type { DiskMap } from '@mycelium/storage/core'
+import type { DiskEnd, DiskMap } from '@mycelium/storage/core'
 import {
   DiskReplicaCore,
   type DiskReplicaEffect,
@@ -20,6 +20,8 @@ import { decodeDiskMessage, type DiskMessage, encodeDiskMessage } from './wire.t
 
 /** The receiving side of disk replication: the I/O shell around {@link DiskReplicaCore}. */
 export class DiskReplica {
+  /** Returns why the copy must not be overwritten by a disk with these leases, if it must not. */
+  objectionTo: (ends: readonly DiskEnd[]) => DiskError | undefined = () => undefined
   readonly #folder: DiskFolder
   readonly #core: DiskReplicaCore
   readonly #isMemoryWhole: () => boolean
@@ -31,6 +33,8 @@ export class DiskReplica {
   #isSuspect = false
   /** The fencing epoch of the connected active host. */
   #fencing: FencingEpoch = 0n
+  /** The leases that it has offered. */
+  #ends: readonly DiskEnd[] = []
   /** Serialises all work, even across a change of channel. */
   readonly #serial = new Serial()
 
@@ -51,7 +55,7 @@ export class DiskReplica {
     return this.#core.isWhole && !this.#folder.hasFailed
   }
 
-  /** Resolves when the host's disk is full, read-only or broken, which no resync can repair. */
+  /** Resolves when the host's disk is full, read-only or broken, or must not be overwritten. */
   get refusal(): Promise<DiskError> {
     return this.#refusal.promise
   }
@@ -145,6 +149,7 @@ export class DiskReplica {
       throw new DiskError(text)
     }
     this.#fencing = last.fencing
+    this.#ends = ends
     let origin = this.#isSuspect ? undefined : this.#folder.origin(ends)
     if (origin && !resumes)
       origin = { fencing: origin.fencing, epoch: origin.epoch, later: origin.later }
@@ -192,6 +197,11 @@ export class DiskReplica {
     const folder = this.#folder
     switch (effect.type) {
       case 'open': {
+        const objection = this.objectionTo(this.#ends)
+        if (objection) {
+          this.#refusal.resolve(objection)
+          throw objection
+        }
         const ends = [{ fencing: this.#fencing, epoch: ALL_EPOCHS }]
         return await folder.beginFilling(effect.start ?? folder.origin(ends))
       }

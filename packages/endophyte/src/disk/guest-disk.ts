@@ -1,11 +1,19 @@
 import type { Duplex } from 'node:stream'
-import type { BlockVolume, CheckpointName, Clock, FencingEpoch, NodeId } from '@mycelium/interface'
+import type {
+  BlockVolume,
+  CheckpointName,
+  Clock,
+  FencingEpoch,
+  MonotonicMs,
+  NodeId,
+} from '@mycelium/interface'
 import { createNbdServer, type NbdServer } from '@mycelium/nbd'
 import type { Region } from '@mycelium/ram'
-import type { DiskState } from '../core/disk-state.ts'
+import type { DiskEnd } from '@mycelium/storage/core'
+import { type DiskState, mayBeAhead } from '../core/disk-state.ts'
 import type { DiskInit } from '../core/qemu-command.ts'
 import { DiskError } from '../errors.ts'
-import { testFlush } from './disk-files.ts'
+import { moveAside, testFlush } from './disk-files.ts'
 import { DiskFolder } from './disk-folder.ts'
 import { DiskReplica } from './disk-replica.ts'
 import type { DiskRequests } from './disk-requests.ts'
@@ -42,6 +50,10 @@ export class GuestDisk {
   /** The write of the state that marks the disk as used. It never rejects. */
   #marking: Promise<void> | undefined
   #isKept = false
+  /** When the guest last asked for a write. On a disk that hangs, that write ends much later. */
+  #writtenAt: MonotonicMs | undefined
+  /** The lease of a copy that is set aside when it is closed. */
+  #asideFencing: FencingEpoch | undefined
   #closing: Promise<void> | undefined
 
   constructor(init: DiskInit, openFolder: typeof DiskFolder.open = (one) => DiskFolder.open(one)) {
@@ -151,7 +163,18 @@ export class GuestDisk {
 
   /** Starts the standby role, in which this disk is a replica. */
   follow(isMemoryWhole: () => boolean, region?: Region): DiskReplica {
-    return new DiskReplica(this.#opened(this.#folder), isMemoryWhole, region, this.#isKept)
+    const replica = new DiskReplica(this.#opened(this.#folder), isMemoryWhole, region, this.#isKept)
+    if (this.#init.setsAsideNewer) replica.objectionTo = (ends) => this.#objectTo(ends)
+    return replica
+  }
+
+  #objectTo(ends: readonly DiskEnd[]): DiskError | undefined {
+    const { state, history } = this.#opened(this.#folder)
+    if (state.kind === 'incomplete') return undefined
+    const latest = history ? { ...state, epoch: history.epoch } : state
+    if (this.#asideFencing === undefined && !mayBeAhead(latest, ends)) return undefined
+    this.#asideFencing = state.fencing
+    return new DiskError("the disk here may be newer than the guest's, so it is set aside")
   }
 
   /** Starts the active role. The guest's writes wait until the disk is marked as used. */
@@ -171,6 +194,7 @@ export class GuestDisk {
     this.#active = { source, commit }
     const user: DiskUser = {
       admit: (offset, length) => {
+        this.#writtenAt = folder.now()
         this.#scrub?.written(offset, length)
         const marked = marks.admit(offset, length)
         return marked && served.requests.track('change', marked)
@@ -225,6 +249,9 @@ export class GuestDisk {
     await this.#marking
     await this.#marks?.end()
     await this.#folder?.[Symbol.asyncDispose]()
+    if (this.#writtenAt !== undefined && !this.#isKept)
+      await this.#folder?.backdate(this.#writtenAt)
+    if (this.#asideFencing !== undefined) await moveAside(this.#init.folder, this.#asideFencing)
   }
 
   #opened<T>(part: T | undefined): T {

@@ -18,6 +18,9 @@ import type { Journal } from './journal.ts'
 /** How many writes go to the volume at once. They share the syncs that the volume needs. */
 const WRITES_AT_ONCE = 64
 
+/** How much later than its content a file may be dated. The age of a copy comes from that date. */
+const LATE_MS_MAX = 1_000
+
 type ReplicaState = Extract<DiskState, { kind: 'replica' }>
 
 export interface WriteBackDeps {
@@ -29,6 +32,8 @@ export interface WriteBackDeps {
   takeSnapshot(name: string): Promise<void>
   /** Runs a write to the journal, and repeats it if it can make room on a full disk. */
   withRoom(write: () => Promise<void>): Promise<void>
+  /** See `DiskParts.backdate`. */
+  backdate?(at: MonotonicMs): Promise<void>
   now(): MonotonicMs
   readonly limits?: WriteBackLimits
 }
@@ -45,6 +50,12 @@ export class WriteBack {
   readonly #fencing: FencingEpoch
   readonly #core: WriteBackCore
   #isRunning = false
+  /** When the last checkpoint arrived. */
+  #arrivedAt: MonotonicMs
+  /** When the one before it arrived. The last may have been delayed, but was taken after that. */
+  #contentAt: MonotonicMs = Infinity
+  /** True if the files may have been written since they were last dated. */
+  #isTouched = false
   #failure: Error | undefined
   #changed = Promise.withResolvers<void>()
 
@@ -52,6 +63,7 @@ export class WriteBack {
   constructor(deps: WriteBackDeps, { fencing, ...stored }: ReplicaState, history?: DiskHistory) {
     this.#deps = deps
     this.#fencing = fencing
+    this.#arrivedAt = deps.now()
     this.history = history ?? new DiskHistory(fencing, deps.volume.sizeBytes, stored.epoch)
     this.#core = new WriteBackCore(stored, this.history.epoch, deps.limits)
   }
@@ -83,6 +95,8 @@ export class WriteBack {
   ): Promise<void> {
     const core = this.#core
     if (this.#failure) throw this.#failure
+    this.#contentAt = this.#arrivedAt
+    this.#arrivedAt = this.#deps.now()
     this.history.record(epoch, writes)
     if (snapshots.length > 0)
       return await this.#alone(() => core.planSnapshots(epoch, writes, snapshots))
@@ -137,7 +151,13 @@ export class WriteBack {
     this.#isRunning = true
     try {
       await work()
-      while (this.#core.hasQueue) await this.#storeQueue()
+      do {
+        while (this.#core.hasQueue) await this.#storeQueue()
+        // A write that has hung would make old content look new.
+        const isLate = this.#isTouched && this.#deps.now() - this.#contentAt > LATE_MS_MAX
+        this.#isTouched = false
+        if (isLate) await this.#deps.backdate?.(this.#contentAt)
+      } while (this.#core.hasQueue)
     } catch (error) {
       this.#failure = errorOf(error)
     }
@@ -179,6 +199,7 @@ export class WriteBack {
 
   async #step(step: WriteBackStep): Promise<void> {
     const deps = this.#deps
+    this.#isTouched = true
     switch (step.type) {
       case 'append':
         return await deps.withRoom(() => deps.journal.append(step.entry))

@@ -1,11 +1,11 @@
 /** Counts the bytes that a resync compares on real files, after boots and interruptions. */
-import { cp, open, truncate } from 'node:fs/promises'
+import { cp, open, rm, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { REGION_BYTES } from '@mycelium/storage/core'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import type { DiskReplica } from '../../src/disk/disk-replica.ts'
 import type { DiskSource } from '../../src/disk/disk-source.ts'
-import type { GuestDisk } from '../../src/disk/guest-disk.ts'
+import { GuestDisk } from '../../src/disk/guest-disk.ts'
 import type { DiskMessage } from '../../src/disk/wire.ts'
 import { block, COMMIT, Link, makeFolder, openDisk, tagsOf, takeEpoch } from './disk-kit.ts'
 
@@ -187,4 +187,54 @@ test('a host that offers no progress is sent nothing that it does not know', asy
     return message.type === 'offer' ? { ...message, resumes: false } : message
   })
   expect(sent.filter((one) => one.type === 'compared' || 'attempt' in one)).toEqual([])
+})
+
+describe('a copy from before a restore of the lease store', () => {
+  const RESTORED = 2n ** 32n + 1n
+
+  async function returning(folder: string): Promise<Host> {
+    const disk = new GuestDisk({ folder, sizeBytes: SIZE_BYTES, setsAsideNewer: true })
+    await disk.open()
+    onTestFinished(() => disk.close())
+    return { folder, disk, replica: disk.follow(() => true) }
+  }
+
+  /** Returns the stopped disks of an active host, and of a standby that lacks its last write. */
+  async function diverged(): Promise<{ newer: string; older: string }> {
+    const active = await makeActive()
+    const standby = await openHost()
+    await resync(active.source, active, standby)
+    const older = await stop(standby)
+    await active.disk.volume.write(0, block(2))
+    return { newer: await stop(active), older }
+  }
+
+  test('is set aside if the guest has booted from an older one', async () => {
+    const { newer, older } = await diverged()
+    const aside = `${newer}.1`
+    onTestFinished(() => rm(aside, { recursive: true, force: true }))
+    const active = await openHost(older)
+    const source = active.disk.use(RESTORED, COMMIT, USER)
+    const back = await returning(newer)
+    const { joined } = new Link(source, back.replica)
+    await expect(joined).rejects.toThrow()
+    expect((await back.replica.refusal).message).toContain('set aside')
+    await stop(back)
+    await resync(source, active, await returning(newer))
+    expect(await tagsOf((await openHost(aside)).disk.volume, 0)).toEqual([2])
+  })
+
+  test.for([
+    ['the guest has booted from the newer one', 'newer', 'older', [RESTORED]],
+    ['the guest had left it before the restore', 'older', 'newer', [2n, RESTORED]],
+  ] as const)('is resynced if %s', async ([, booted, other, epochs]) => {
+    const folders = await diverged()
+    for (const epoch of epochs) {
+      const active = await openHost(folders[booted])
+      const source = active.disk.use(epoch, COMMIT, USER)
+      await active.disk.volume.write(0, block(3))
+      if (epoch === RESTORED) await resync(source, active, await returning(folders[other]))
+      await stop(active)
+    }
+  })
 })

@@ -35,11 +35,16 @@ export const VMS_HISTORY: NonNullable<EventWords['history']> = {
     waitedMs: Number(waitedMs),
     message: `${vm} is on the network again after a boot, and starts its services.`,
   }),
-  'all hosts of a VM have failed: it boots from its disk': ({ vm = '' }) => ({
+  'all hosts of a VM have failed: it boots from its disk': ({ vm = '', isRestored }) => ({
     type: 'vm.lost',
     subject: vm,
     isTrouble: true,
-    message: `All hosts of ${vm} failed. It boots from its disk.`,
+    message:
+      `All hosts of ${vm} failed. It boots from its disk.` +
+      (isRestored === 'true'
+        ? ' The shared state was restored, so that may be an older copy, without the last writes.' +
+          ' A machine with a newer copy sets it aside.'
+        : ''),
   }),
   'VM boots from an older copy of its disk': ({ vm = '', node, age }) => ({
     type: 'vm.loss-accepted',

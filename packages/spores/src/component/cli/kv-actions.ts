@@ -84,6 +84,9 @@ async function readBackup(file: string | undefined): Promise<CommandOptions<'kv.
   return backup === undefined ? {} : { backup }
 }
 
+const OLDER_COPIES =
+  'Projects and VMs may boot from older copies of their disks, without their last writes.'
+
 export async function restoreState(
   command: Command,
   options: RestoreOptions,
@@ -102,6 +105,7 @@ export async function restoreState(
     throw new UsageError(
       'a restore replaces the shared state on all nodes, and discards newer writes. ' +
         newer.map((one) => `${describeNewer(one)}. `).join('') +
+        `${OLDER_COPIES} ` +
         'Use it only if most voters are permanently lost and will stay off; if so, give --yes',
     )
   }
@@ -110,6 +114,7 @@ export async function restoreState(
     ...importLines(result),
     `restored the shared state as of revision ${result.revision}, as group ${result.group}: ` +
       context.typed('start this node (mycelium up); the others join when they connect'),
+    OLDER_COPIES,
   ])
   return EXIT_OK
 }

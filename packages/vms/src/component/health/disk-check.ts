@@ -1,5 +1,7 @@
+import { stat } from 'node:fs/promises'
 import type { Finding } from '@mycelium/component'
 import {
+  asideFolderOf,
   type DiskInit,
   type DiskState,
   holdsAll,
@@ -32,6 +34,8 @@ export interface DiskCheckDeps {
   readonly hostState: (name: string) => HostState | undefined
   /** Returns the VM's other reachable hosts that report a good copy of its disk. */
   readonly sourcesOf: (vm: VmDefinition) => readonly NodeId[]
+  /** Called when the copy turns out to have been set aside. */
+  readonly onSetAside: () => void
 }
 
 /** Checks this node's copy of one VM's disk, and fetches it again while the VM is stopped. */
@@ -77,7 +81,12 @@ export class DiskCheck {
 
   /** Resolves when the files are checked. The lease may take longer, and is not waited for. */
   async check(vm: VmDefinition): Promise<void> {
-    this.#state = await readDiskState(this.#disk).catch(() => undefined)
+    const state = await readDiskState(this.#disk).catch(() => undefined)
+    if (await this.#wasSetAside(state)) {
+      this.#isExpected = this.#wasHosted = false
+      this.#deps.onSetAside()
+    }
+    this.#state = state
     const isOlder = this.report === 'lacking' && this.#state && this.#state.kind !== 'incomplete'
     this.#writtenAt = isOlder ? await readDiskTime(this.#disk).catch(() => undefined) : undefined
     this.#isExpected ||= this.#state !== undefined && !this.#deps.copies.isOpen(vm)
@@ -87,6 +96,15 @@ export class DiskCheck {
       this.#fault.repaired(FINDINGS['disk-repaired']({ vm: vm.name, folder: this.#disk.folder }))
     }
     void this.#readLease(vm)
+  }
+
+  /** Returns true if the copy that the last check found has been set aside since. */
+  async #wasSetAside(now: DiskState | undefined): Promise<boolean> {
+    const before = this.#state
+    if (before === undefined || before.kind === 'incomplete') return false
+    if (now && now.kind !== 'incomplete' && now.fencing === before.fencing) return false
+    const aside = asideFolderOf(this.#disk.folder, before.fencing)
+    return (await stat(aside).catch(() => undefined)) !== undefined
   }
 
   /** Reports the files as missing. It is also called when only the host process has noticed. */

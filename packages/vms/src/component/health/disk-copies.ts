@@ -1,5 +1,5 @@
 import { PeerChannel, type PeerChannelDeps } from '@mycelium/component/peers'
-import { receiveDisk, sendDisk } from '@mycelium/endophyte'
+import { receiveDisk, sendDisk, setAsideIfAhead } from '@mycelium/endophyte'
 import type { BulkChannel, FencingEpoch, NodeId } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
 import { diskOf } from '../reconciler/disk-folders.ts'
@@ -74,6 +74,7 @@ export class DiskCopies implements AsyncDisposable {
     const disk = diskOf(vm, diskFolder)
     if (disk === undefined || sources.length === 0 || !this.#isFree(vm)) return false
     const receive = async (node: NodeId, signal: AbortSignal): Promise<void> => {
+      await setAsideIfAhead(disk, epoch)
       await using channel = await channels.open(node, `${PREFIX}${vm.id}/${epoch}`, { signal })
       await untilAborted(channel, signal, () => receiveDisk(channel, disk, epoch))
     }

@@ -111,7 +111,7 @@ export async function machineOf(
     // Memory that was given back might not get them again.
     ...(setup.tuning?.hugePages && { deviceArguments: ['-mem-prealloc'], reportsFreePages: false }),
     ...(mac !== undefined && { networkCard: networkCardOf(mac, setup) }),
-    ...(disk && { disk }),
+    ...(disk && { disk: { ...disk, setsAsideNewer: true } }),
     localDisks: [
       ...(systemDiskPath ? [await systemDiskOf(systemDiskPath)] : []),
       ...(cdromPath ? [{ path: cdromPath, isCdrom: true }] : []),

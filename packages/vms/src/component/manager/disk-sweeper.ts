@@ -1,9 +1,12 @@
 import { join } from 'node:path'
 import type { Finding } from '@mycelium/component'
+import { readDiskState, setAsideIfAhead } from '@mycelium/endophyte'
 import type { VmDefinition } from '../definition.ts'
 import { FINDINGS } from '../findings.ts'
 import { findSetAside } from '../older-copies/copy-folders.ts'
 import {
+  diskNameOf,
+  diskOf,
   isSetAside,
   setAside,
   sweepDisks,
@@ -71,8 +74,14 @@ export class DiskSweeper {
   }
 
   async #sweep(all: readonly VmDefinition[], wanted: ReadonlySet<string>): Promise<void> {
-    const { clock, logger, paths } = this.#deps
+    const { clock, logger, paths, primary } = this.#deps
     const diskFolder = diskFolderOf(paths.dataFolder)
+    // A restored state may have forgotten that this node was a host.
+    for (const vm of all.filter((one) => !wanted.has(diskNameOf(one)))) {
+      const disk = diskOf(vm, diskFolder)
+      if (!disk || !(await readDiskState(disk).catch(() => undefined))) continue
+      await setAsideIfAhead(disk, (await primary.leases.read(vm.name)).epoch)
+    }
     this.#setAside = await findSetAside(diskFolder, all)
     for (const folder of this.#setAside.map((name) => join(diskFolder, name))) {
       if (await isSetAside(folder)) continue

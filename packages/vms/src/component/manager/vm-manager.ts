@@ -157,6 +157,7 @@ export class VmManager implements AsyncDisposable {
       isHosting: (name) => this.#hosts?.isHosting(name) === true,
       isDataDiskHung: () => deps.primary.status().logFault === 'hung',
       sourcesOf: (vm) => this.placement.diskSources(vm),
+      onSetAside: () => this.sweeper?.sweepSoon(),
       hasImage: (image) => this.images.has(image),
       fetchImage: (image) => this.ensureImage(image),
       isOlderThanDaemon: ({ name }) =>

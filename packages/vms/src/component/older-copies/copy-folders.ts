@@ -13,6 +13,9 @@ import {
   wantedDiskNamesOf,
 } from '../reconciler/disk-folders.ts'
 
+/** The end of the name of a directory that was set aside after a restore: see `asideFolderOf`. */
+const ASIDE_SUFFIX = /-[0-9a-f]{16}\.\d+$/
+
 export interface StoredCopy {
   readonly folderId: string
   readonly state: Exclude<DiskState, { readonly kind: 'incomplete' }>
@@ -36,7 +39,7 @@ export async function readBootableCopies(
   return copies
 }
 
-/** Returns the names of the directories that are set aside, by their marker or by a definition. */
+/** Returns the names of the directories that are set aside, by name, marker or definition. */
 export async function findSetAside(
   diskFolder: string,
   vms: readonly VmDefinition[],
@@ -56,6 +59,7 @@ export async function findSetAside(
     if (wanted.includes(name)) continue
     const former = givenUp.get(name)
     const isKept =
+      ASIDE_SUFFIX.test(name) ||
       (await isSetAside(join(diskFolder, name))) ||
       (former !== undefined && (await mayHaveData(diskFolder, former)))
     if (isKept) found.push(name)

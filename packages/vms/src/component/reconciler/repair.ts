@@ -1,4 +1,5 @@
 import { isTestCopy } from '@mycelium/component/core'
+import { generationOfEpoch } from '@mycelium/endophyte'
 import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
 import { GATEWAYS_MAX } from '@mycelium/lan/core'
 import { isUnsettled } from '../../core/conversion.ts'
@@ -246,7 +247,10 @@ export class HostRepair implements AsyncDisposable {
     if (await this.#deps.lacksDisk(definition)) return
     const bootEpoch = String(found.view.epoch)
     await change(name, (now) => (now.id === id ? { ...now, isNew: false, bootEpoch } : undefined))
-    logger.log('warn', 'all hosts of a VM have failed: it boots from its disk', { vm: name })
+    // A restore moves the version of every lease into its generation, but not the epoch.
+    const isRestored = generationOfEpoch(found.view.version) > generationOfEpoch(found.view.epoch)
+    const fields = { vm: name, ...(isRestored && { isRestored }) }
+    logger.log('warn', 'all hosts of a VM have failed: it boots from its disk', fields)
   }
 
   /** Withdraws the order to boot a VM whose guest has come back under the lease that it had. */

@@ -29,6 +29,7 @@ let hosts: Host[]
 let vm: VmDefinition
 let active: NodeId | undefined
 let record: VmRecord
+let epoch: bigint
 
 class Host {
   readonly node: NodeId
@@ -37,12 +38,13 @@ class Host {
   state: HostState | undefined
   hasImage = true
   isImageGiven = false
+  hasSetAside = false
 
   constructor(node: NodeId, { wasHosted = false } = {}) {
     this.node = node
     const diskFolder = join(home, node)
     this.disk = diskOf(vm, diskFolder)!
-    const view = { name: vm.name, epoch: EPOCH, version: 9n, record: new Uint8Array(1) }
+    const view = { name: vm.name, epoch, version: 9n, record: new Uint8Array(1) }
     this.health = new VmHealth({
       ...peerDepsOf(),
       ...{ clock, self: node, diskFolder, channels: network.provider(node) },
@@ -57,6 +59,7 @@ class Host {
         if (!this.isImageGiven) await Promise.reject(new Error('no node has it'))
         this.hasImage = true
       },
+      onSetAside: () => (this.hasSetAside = true),
       isDataDiskHung: () => false,
       isOlderThanDaemon: () => wasHosted,
     })
@@ -114,6 +117,7 @@ beforeEach(async () => {
   hosts = []
   vm = someVm({ disk: { bytes: CONTENT.length }, isStopped: true })
   active = undefined
+  epoch = EPOCH
   record = { state: 'stopped', inSync: [B] }
 })
 
@@ -207,6 +211,19 @@ describe('the disk of a stopped VM', () => {
     host.hasImage = false
     await until(() => host.faults.includes('no reachable node'))
     expect(network.opened).toEqual([])
+  })
+
+  it('has a copy from before a restore set aside before it is replaced', async () => {
+    record = { state: 'stopped', inSync: [] }
+    epoch = 2n ** 32n + 1n
+    const source = await new Host(A).put('used', epoch)
+    const newer = Buffer.alloc(CONTENT.length, 7)
+    const host = await new Host(B).put('used', EPOCH, newer)
+    await until(() => host.report === 'lacking' && source.report === 'good')
+    await clock.advance(OUTDATED_MS)
+    await allGood()
+    expect([await host.hasContent(), host.hasSetAside, host.faults]).toEqual([true, true, ''])
+    expect(newer.equals(await readFile(`${host.disk.folder}.${EPOCH}/volume/image`))).toBe(true)
   })
 
   it("is sent only to the VM's hosts", async () => {

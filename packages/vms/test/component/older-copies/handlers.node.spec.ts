@@ -200,3 +200,16 @@ it('keeps the newer copy until it is deleted by hand, even without the VM', asyn
   expect(await remove(newer)).toEqual({ folders: [newest] })
   expect([await readdir(disksOn(newer)), (await readdir(disksOn(older))).length]).toEqual([[], 1])
 })
+
+it('keeps a copy from before a restore on a node that the state knows as no host', async () => {
+  const { state, all, newest, remove } = await lostVm()
+  const primary = { leases: { read: () => ({ epoch: 2n ** 32n + 1n }) } }
+  const sweeper = new DiskSweeper({ ...all[1]!, primary } as never)
+  sweeper.reconcile([{ ...state.vm, hosts: [older] }], { vms: [], isHosting: () => false } as never)
+  await vi.waitUntil(() => sweeper.hasDisks, { timeout: 30_000 })
+  expect(sweeper.faults).toMatchObject([
+    { subject: `${newest}.1`, fix: expect.stringContaining('vm delete-copy db --on newer') },
+  ])
+  state.vm = { ...state.vm, disk: undefined }
+  expect(await remove(newer)).toEqual({ folders: [`${newest}.1`] })
+})

@@ -20,6 +20,8 @@ let gateways: readonly NodeId[]
 let unfit: readonly NodeId[]
 let canBoot: boolean
 let lacksDisk: boolean
+let version: bigint
+let logged: unknown[]
 let answers: readonly (Holding | undefined)[]
 
 beforeEach(() => {
@@ -29,17 +31,19 @@ beforeEach(() => {
   unfit = []
   canBoot = true
   lacksDisk = false
+  version = 1n
+  logged = []
   answers = ['nothing', undefined]
   holder = `${OTHER}/db` as NodeId
   record = { state: 'running', inSync: [SELF] }
   definition = someVm({ hosts: [SELF, OTHER], bootEpoch: '4', disk: { bytes: 4_096 } })
   repairing = new HostRepair({
     clock,
-    logger: { log: () => {} },
+    logger: { log: (_level, _event, fields) => void logged.push(fields) },
     self: SELF,
     isReachable: (node) => reached.includes(node),
     view: async () => {
-      const view = { name: 'db', epoch: 7n, version: 1n, record: new Uint8Array(1) }
+      const view = { name: 'db', epoch: 7n, version, record: new Uint8Array(1) }
       return await Promise.resolve({
         view: { ...view, ...(holder !== undefined && { holder }) },
         ...(holder !== undefined && { active: holder.split('/')[0] as NodeId }),
@@ -208,6 +212,13 @@ describe('a VM whose hosts have all failed', () => {
     lacksDisk = false
     await pass(5)
     expect(definition.bootEpoch).toBe('7')
+  })
+
+  it.for([false, true])('says if it last ran before a restore: %s', async (isRestored) => {
+    holder = undefined
+    if (isRestored) version += 2n ** 32n
+    await pass(70)
+    expect(logged).toEqual([{ vm: 'db', ...(isRestored && { isRestored }) }])
   })
 
   it('never boots again if it is the copy that tests a backup', async () => {
