@@ -55,7 +55,7 @@ export const VERDICT_FINDINGS = defineFindings({
     message: '{name} is unreachable',
     fix: 'check its power and LAN; if it is gone for good: mycelium revoke {name}',
   },
-  /** A revocation needs a majority. */
+  /** A revocation needs a majority, and may cost a service that is down its only current data. */
   needed: {
     code: 'unreachable',
     scope: 'network',
@@ -170,6 +170,13 @@ export const VERDICT_FINDINGS = defineFindings({
     message: 'the network stops if {names} fails',
     fix: 'fix the faults, if any; it takes three full nodes, or two and mycelium witness add URL',
   },
+  'witness-vote-limited': {
+    code: 'no-spare-vote',
+    scope: 'network',
+    severity: 'warning',
+    message: 'the network stops if {names} fails',
+    fix: 'fix the faults, if any; mycelium status says what limits the vote of the witness',
+  },
   /** `surviveSiteLoss` is on, and the voters cannot spread over three sites. */
   'site-needed': {
     scope: 'network',
@@ -204,7 +211,8 @@ export function findingsOf(facts: NetworkFacts): Finding[] {
     ...facts.warnings.map((warning) => warningFinding(warning, facts.observer)),
     ...surveyed.filter((one) => !isUrgent(one)),
   ]
-  const death = VERDICT_FINDINGS[facts.survey === NO_MAJORITY ? 'needed' : 'unreachable']
+  const isNeeded = facts.survey === NO_MAJORITY || surveyed.some(({ key }) => key.endsWith('#down'))
+  const death = VERDICT_FINDINGS[isNeeded ? 'needed' : 'unreachable']
   const deathFinding = ({ name, node }: MachineFacts): Finding => inVerdict(death({ name, node }))
   const isLast = ({ key }: Finding): boolean => LAST.includes(key.replace(/\/.*/, ''))
   const last = all.filter(isLast).sort((one, other) => one.key.localeCompare(other.key))
@@ -315,7 +323,9 @@ function riskFindings({ shortfalls }: Survey, machines: readonly MachineFacts[])
   if (machines.length === 1) return [inVerdict(VERDICT_FINDINGS['one-machine']())]
   const names = needed.map(({ name }) => name).join(' or ')
   const areAllUp = machines.every(({ isReachable, drain }) => isReachable && drain === undefined)
-  return [inVerdict(VERDICT_FINDINGS[areAllUp ? 'no-spare-vote' : 'votes-missing']({ names }))]
+  const hasWitness = machines.some(({ witnessLink }) => witnessLink !== undefined)
+  const lack = hasWitness ? 'witness-vote-limited' : 'no-spare-vote'
+  return [inVerdict(VERDICT_FINDINGS[areAllUp ? lack : 'votes-missing']({ names }))]
 }
 
 /** Reports the sites whose loss would stop a network that is to survive it. */

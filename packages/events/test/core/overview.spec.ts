@@ -99,6 +99,17 @@ it.each([
   expect(overview.machines.filter((one) => 'mayFail' in one)).toEqual([])
 })
 
+it('advises no revocation while a service is down', () => {
+  const facts = factsOf({ ...THREE, cat: { isReachable: false } }, web('down'))
+  expect(overviewOf(facts).findings[0]?.fix).toBe('check its power and LAN')
+})
+
+it('advises a witness only if there is none', () => {
+  expect(overviewOf(factsOf(NEEDED)).findings[0]?.fix).toContain('witness add')
+  const facts = factsOf({ ...NEEDED, bob: { costs: BLOCKED, witnessLink: 'up' } })
+  expect(overviewOf(facts).findings[0]?.fix).not.toContain('witness add')
+})
+
 it('advises a revocation only where a majority can carry it out', () => {
   const facts = factsOf({ ...THREE, cat: { isReachable: false } })
   expect(overviewOf(facts).findings[0]?.fix).toContain('mycelium revoke cat')

@@ -38,7 +38,8 @@ type Standing = Pick<PrimaryStatus, 'phase' | 'leader' | 'message' | 'error' | '
 
 function troubleOf({ phase, leader, message, error, pair }: Standing): string | undefined {
   if (error !== undefined) return describeFailure(error)
-  if (pair?.blockedBy !== undefined) return `${message}. To do: make that disk work again`
+  if (pair?.blockedBy !== undefined || pair?.limit?.why === 'disk-stuck')
+    return `${message}. To do: make that disk work again`
   // A node that is no replica knows only that nothing responds.
   if (phase !== 'member' || leader !== undefined) return undefined
   if (pair?.limit?.unreachable !== undefined && pair.limit.why.startsWith('place-'))

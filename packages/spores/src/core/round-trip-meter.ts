@@ -6,6 +6,8 @@ import { SAME_SITE_MS } from './group-sites.ts'
 
 /** The samples on one connection after which a peer counts as far. */
 export const FAR_SAMPLES = 15
+/** The same for a peer that was near. It has seldom moved, and is often busy after a boot. */
+export const MOVED_SAMPLES = 120
 /** A result changes only to a value below this share of it, since each change is published. */
 const BETTER = 0.8
 
@@ -31,7 +33,8 @@ export class RoundTripMeter {
   /** Returns true once the samples on the present connection have given a result. */
   isMeasured(peer: string): boolean {
     const { count = 0, leastMs = Infinity } = this.#series.get(peer) ?? {}
-    return count >= FAR_SAMPLES || leastMs < SAME_SITE_MS
+    const wasNear = (this.#results.get(peer) ?? Infinity) < SAME_SITE_MS
+    return count >= (wasNear ? MOVED_SAMPLES : FAR_SAMPLES) || leastMs < SAME_SITE_MS
   }
 
   add(peer: string, ms: number): void {

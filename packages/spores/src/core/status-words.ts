@@ -81,7 +81,7 @@ export function describeLimit(
     case 'waiting':
       return (
         `${name} is unreachable, and only it has the writes${time}; ` +
-        'if it is permanently lost, keep it off and run mycelium kv restore'
+        'if it is permanently lost, keep it off and run mycelium kv restore --from-disk'
       )
     case 'catching-up':
       return `${name} is catching up`
@@ -96,7 +96,10 @@ export function describeLimit(
     case 'place-apart':
       return `${name} does not see the other's writes: the witness is copied, not shared`
     case 'split':
-      return 'split brain, the states may differ: stop both, and run mycelium kv restore on one'
+      return (
+        'split brain, the states may differ: stop both, and ' +
+        'run mycelium kv restore --from-disk on one'
+      )
     case 'disk-stuck':
       return `the disk of ${name} hangs`
     case 'behind':

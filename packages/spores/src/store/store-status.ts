@@ -37,7 +37,7 @@ export function storeStatusOf(
   }
   const { differing } = roster
   const obstacle = roster.obstacle ?? (status.awaitsLeases && RESTORED)
-  const summary = status.message.replace('run mycelium kv restore', 'call recover()')
+  const summary = status.message.replace('run mycelium kv restore --from-disk', 'call recover()')
   const lack = describeLack(status, roster.listing(), votersMin)
   const clauses = [
     ...(lack === undefined ? [summary] : [summary.replace(ONE_OF_TWO, ''), lack]),

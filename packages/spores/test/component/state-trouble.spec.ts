@@ -31,6 +31,12 @@ describe('the error message when the shared state is unavailable', () => {
     expect(told.message).toMatch(/To do: bring back the other machine or the witness$/)
   })
 
+  it('suggests no restore if the disk of the last machine hangs', () => {
+    const pair = { mayDie: [], limit: { why: 'disk-stuck', unreachable: leader } } as const
+    const told = explained(new KeyValueUnavailableError('late'), { ...noMajority, pair }) as Error
+    expect(told.message).toMatch(/To do: make that disk work again$/)
+  })
+
   it('suggests no restore on a node that has been revoked', async () => {
     const node = { primary: { status: () => noMajority as never }, isRevoked: () => true }
     await expect(

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { FAR_SAMPLES, RoundTripMeter } from '../../src/core/round-trip-meter.ts'
+import { FAR_SAMPLES, MOVED_SAMPLES, RoundTripMeter } from '../../src/core/round-trip-meter.ts'
 
 function sample(meter: RoundTripMeter, ms: number, count = 1): number | undefined {
   for (let done = 0; done < count; done++) meter.add('a', ms)
@@ -27,7 +27,7 @@ it('a peer that was away keeps its result until it is measured again', () => {
   const meter = new RoundTripMeter([['a', 1]])
   expect(sample(meter, 1)).toBe(1)
   meter.keepSeries(new Set())
-  expect(sample(meter, 50, FAR_SAMPLES - 1)).toBe(1)
+  expect(sample(meter, 50, MOVED_SAMPLES - 1)).toBe(1)
   expect(sample(meter, 50)).toBe(50)
   meter.forget('a')
   expect(meter.results.size).toBe(0)

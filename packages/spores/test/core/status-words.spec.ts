@@ -2,7 +2,7 @@
 import type { NodeId } from '@mycelium/interface'
 import { expect, it } from 'vitest'
 import type { MemberView } from '../../src/core/model.ts'
-import { describeQuorum } from '../../src/core/status-words.ts'
+import { describeLimit, describeQuorum } from '../../src/core/status-words.ts'
 
 const view = (roles: string, silent: readonly number[] = []) => {
   const members = [...roles].map((role, at): MemberView => {
@@ -33,4 +33,8 @@ it('describes the status of nodes that are not members', () => {
   expect(describeQuorum(view('lvv'), 'removed')).toBe(
     'was removed: mycelium members add NODE lets it rejoin',
   )
+})
+
+it.each(['waiting', 'split'] as const)('names a restore with its argument: %s', (why) => {
+  expect(describeLimit({ why }, String)).toContain('mycelium kv restore --from-disk')
 })
