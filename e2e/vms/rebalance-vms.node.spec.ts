@@ -39,7 +39,7 @@ it('rebalance moves a standby and a guest', { timeout: 600_000 }, async ({ skip 
   expect(await run('capacity')).toContain('the others can carry all its work')
   // Both this node and the other one report their load.
   for (const host of ['ann', 'bob']) {
-    const used = new RegExp(`MiB used, \\d+ MiB reserved on ${host}`)
+    const used = new RegExp(`MiB used[^,]*, \\d+ MiB reserved on ${host}`)
     await vi.waitFor(async () => expect(await run('vm show box')).toMatch(used), PATIENCE)
   }
 

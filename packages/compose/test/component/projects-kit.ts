@@ -314,7 +314,8 @@ export class ProjectsKit {
     if (command === 'vm.show') {
       if (this.vm === undefined) throw new UsageError('there is no such VM')
       const hostMemory = { hosts: [], message: '690 MiB used, 2253 MiB reserved on ann' }
-      return { vm: { ...this.vm, ...(input['withUsage'] === true && { hostMemory }) } }
+      const cost = { day: { ms: 86_400_000, sentBytes: 2 ** 30, cpuMs: 5_000 } }
+      return { vm: { ...this.vm, ...(input['withUsage'] === true && { hostMemory, cost }) } }
     }
     this.changes.push(command)
     if (command === 'vm.create') this.createGuest(input)

@@ -21,6 +21,7 @@ it('ps shows the usage that the guest reports, or says that it is unknown', asyn
   expect(text).toContain('disk: 900 MiB of 1000 MiB (90 %), of which images 7 MiB; memory: 512')
   expect(text).toContain('Its disk is 90 % full')
   expect(text).toContain('\n  hosts: 690 MiB used, 2253 MiB reserved on ann\n')
+  expect(text).toContain('\n  last day: 1 GiB to standbys, 5 s of CPU time\n')
   expect((await kit.view()).vm?.hostMemory).toBeUndefined()
   expect((await kit.view()).usage).toBeUndefined()
   expect(text).toContain('shop is running')
