@@ -42,6 +42,7 @@ export type OpenBlocks = (folder: string, options: FileVolumeOptions) => Promise
 export interface CopyFolderDeps {
   readonly random: Random
   readonly openBlocks: OpenBlocks
+  readonly snapshotFormat?: () => 1 | 2
   readonly thread?: NativeThread | undefined
   readonly reserve?: Reserve
   readonly logger?: Logger
@@ -143,8 +144,10 @@ export class CopyFolder {
   }
 
   #openBlocks(size: Pick<FileVolumeOptions, 'sizeBytes'>): Promise<BlockVolume> {
+    const { snapshotFormat } = this.#deps
     const options: SnapshotVolumeOptions = {
       ...size,
+      ...(snapshotFormat && { snapshotFormat }),
       writer,
       onDropped: ({ name }) => this.#deps.onSnapshot?.(basename(this.#folder), name, 'dropped'),
     }

@@ -28,6 +28,8 @@ export interface EmbeddedEngineDeps {
   readonly random: Random
   /** @default openSnapshotVolume */
   readonly openBlocks?: OpenBlocks
+  /** Returns the stored format of a local replica's next snapshot, as for `openSnapshotVolume`. */
+  readonly snapshotFormat?: () => 1 | 2
   readonly logger?: Logger
   /** Learns of each node that offers a lane, but whose addresses cannot be reached. */
   readonly laneFailures?: ConnectionFailures
@@ -74,6 +76,7 @@ const DEPS: Partial<Shape<EmbeddedEngineDeps>> = {
   leases: LEASES,
   clock: 'object?',
   openBlocks: 'function?',
+  snapshotFormat: 'function?',
   logger: 'object?',
 }
 const INIT: Shape<EmbeddedEngineInit> = {

@@ -1,6 +1,6 @@
 /** Tests the snapshots of the embedded engine, on real files and both data paths. */
 import { randomBytes } from 'node:crypto'
-import { existsSync, rmSync } from 'node:fs'
+import { existsSync, globSync, rmSync } from 'node:fs'
 import type { NodeId } from '@mycelium/interface'
 import { describe, expect, test } from 'vitest'
 import { REQUESTS_MAX } from '../src/constants.ts'
@@ -156,7 +156,7 @@ test('a replica that is filled anew discards the snapshots of the former one', a
 })
 
 describe.skipIf(noRing)(`the native data path ${noRing}`, () => {
-  test('saves chunks first, and goes on while snapshots are read and removed', async () => {
+  test('saves old data first, and goes on while snapshots are read and removed', async () => {
     await using network = await Network.of([B])
     await network.start(A, { slowMs: 600_000 })
     const engine = network.engine(A)
@@ -180,6 +180,30 @@ describe.skipIf(noRing)(`the native data path ${noRing}`, () => {
       await engine.snapshots.remove(ID, 'second')
     }
     expect([await guest.holds(offset, after), engine.nativeRequests - count]).toEqual([true, 4])
+  })
+
+  test('keeps small writes out of a snapshot, on replicas of different formats', async () => {
+    await using network = await Network.of([B])
+    await network.start(A, { slowMs: 600_000 }, { snapshotFormat: () => 1 })
+    const engine = network.engine(A)
+    await engine.create(ID, { sizeBytes }, [A, B])
+    await using guest = await Guest.on(network, A)
+    const offset = 3.5 * MIB
+    await guest.natively(() => guest.write(offset, before))
+    const taken = await guest.attachment.volume.takeSnapshot('first')
+    await guest.natively()
+    const count = engine.nativeRequests
+    // Blocks 126 and 127 lie on both sides of the end of a page of checksums.
+    const blocks = [0, 5, 1, 126, 127, 5, 200]
+    for (const block of blocks) await guest.write(offset + block * 4096, after.subarray(0, 4096))
+    expect(engine.nativeRequests - count).toBe(blocks.length)
+    for (const node of [A, B]) {
+      await using snapshot = await engine.snapshots.open(ID, taken, { on: [node] })
+      expect(await holds(snapshot, offset, before)).toBe(true)
+      expect(globSync(`${network.root}/${node}/copies/*/snapshots/*.blocks`)).toHaveLength(
+        node === A ? 0 : 1,
+      )
+    }
   })
 })
 

@@ -17,8 +17,6 @@ import { unlessAborted } from '@mycelium/interface/system'
 import { spareAmong } from '@mycelium/rhizomorph'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import { LEASES_PREFIX } from '@mycelium/spores'
-import { openSnapshotVolume } from '@mycelium/volume'
-import type { OpenBlocks } from '../copy-folder.ts'
 import { createEmbeddedEngine, type EmbeddedEngine } from '../embedded-engine.ts'
 import { StorageClosedError } from '../errors.ts'
 import { LEASE_NAME_PREFIX } from '../volume-leases.ts'
@@ -91,10 +89,8 @@ export class VolumeManager implements AsyncDisposable {
     }
     const channels = new GuardedChannels(context.channels)
     const snapshotFormat = (): 1 | 2 => (mayWriteFormat(context, 'snapshot-catalog', 2) ? 2 : 1)
-    const openBlocks: OpenBlocks = (path, options) =>
-      openSnapshotVolume(path, { ...options, snapshotFormat })
     const engine = createEmbeddedEngine(
-      { ...context, channels, openBlocks, laneFailures: findings.failures },
+      { ...context, channels, snapshotFormat, laneFailures: findings.failures },
       {
         self: fabric.nodeId,
         folder,
