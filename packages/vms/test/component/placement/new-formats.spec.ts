@@ -59,8 +59,9 @@ async function start() {
     const [formats] = offersOfFormats({ 'vm-cold-ceiling': 1 })
     const offersOf = () => [...readers].map((node) => ({ ...formats, node }))
     const directory = { node: () => ({ version }), offersOf } as unknown as SharedState['directory']
-    const members = () => Object.values(nodes).map((node) => ({ node }))
-    return { ...context, placement, directory, members: members as typeof context.members }
+    const all = Object.values(nodes).map((node) => ({ node }))
+    const members = (() => all) as unknown as typeof context.members
+    return { ...context, placement, directory, members }
   }
   const renew = (version?: string, changes: Partial<VmDefinition> = {}) =>
     withNewDevices(depsOf(version), Object.assign(vm, changes))
