@@ -15,8 +15,10 @@ import { shortOrLong } from '@mycelium/test-support/long-form'
 import { openFileVolume } from '@mycelium/volume'
 import { expect, test, vi } from 'vitest'
 import { HUNG_SAMPLES } from '../src/core/hang-detector.ts'
+import { emulatedPlatform } from '../src/core/host-abilities.ts'
 import {
   type AttachedDisk,
+  type BootingHostDeps,
   createBootingHost,
   type DiskRequest,
   probeQemu,
@@ -90,8 +92,11 @@ test.skipIf(why !== '')(
   },
 )
 
-/** Starts a guest whose link to the lease server the test can cut. */
-async function startGuest(parts: AsyncDisposableStack) {
+/**
+ * Starts a guest whose link to the lease server the test can cut.
+ * @param beforeBoot - if it is given, the guest has a ceiling
+ */
+async function startGuest(parts: AsyncDisposableStack, beforeBoot?: BootingHostDeps['beforeBoot']) {
   const folder = await mkdtemp(join(tmpdir(), 'booting-'))
   parts.defer(() => rm(folder, { recursive: true }))
   const grantor = parts.use(createMemoryLeases({ clock }))
@@ -119,8 +124,19 @@ async function startGuest(parts: AsyncDisposableStack) {
   }
   const { kernelArguments } = guest
   const machine = { qemu: await probeQemu(), guest, kernelArguments, memoryBytes: 2 ** 28 }
+  const { hardware } = emulatedPlatform(machine.qemu.architecture)
+  const ceiling = beforeBoot && {
+    hasCeiling: true,
+    hardware: { ...hardware, deviceVersion: 2 } as const,
+  }
   const host = createBootingHost(
-    { clock, leases, attachDisk, machine: { ...machine, accelerator: 'tcg' } },
+    {
+      clock,
+      leases,
+      attachDisk,
+      beforeBoot,
+      machine: { ...machine, ...ceiling, accelerator: 'tcg' },
+    },
     { vm: 'guest', self, ttlMs: 6_000, after: 0n, isFirst: true },
   )
   parts.use(host)
@@ -129,7 +145,7 @@ async function startGuest(parts: AsyncDisposableStack) {
   host.addEventListener('machine', ({ detail }) => (seen.pid = detail.pid))
   host.addEventListener('lease-pause', ({ detail }) => (seen.isPaused = detail.isPaused))
   const rival = parts.use(grantor.createClient('rival' as NodeId).leases)
-  return { seen, rival, setConnected, ended: host.run() }
+  return { host, seen, rival, setConnected, ended: host.run() }
 }
 
 test.skipIf(why !== '')(
@@ -168,5 +184,29 @@ test.skipIf(why !== '')(
     })
     expect(sampleProcess(seen.pid).state).toBe('gone')
     expect(seen.asked).toEqual([undefined, 7])
+  },
+)
+
+test.skipIf(why !== '')(
+  `a guest with a ceiling boots within its balloon, and is paused over its limit${note}`,
+  { timeout: 300_000 },
+  async () => {
+    await using parts = new AsyncDisposableStack()
+    const sizeBytes = 192 * 2 ** 20
+    const { host, seen } = await startGuest(parts, (balloon) => balloon.resize(sizeBytes))
+    const memory = await vi.waitUntil(() => host.memory(), PATIENCE)
+    const { balloon } = memory
+    await vi.waitFor(async () => expect((await balloon.read()).sizeBytes).toBe(sizeBytes), PATIENCE)
+    expect(balloon.allocatedBytes()).toBeGreaterThan(0)
+    expect(balloon.allocatedBytes()).toBeLessThanOrEqual(sizeBytes)
+    const limits = { isBusy: false, bufferBytes: 0 }
+    memory.limit({ ...limits, isPaused: true })
+    await balloon.resize(2 ** 28)
+    // Only a guest that runs can take its memory back.
+    await untilTime(clock.now() + 2_000)
+    expect((await balloon.read()).sizeBytes).toBe(sizeBytes)
+    memory.limit({ ...limits, isPaused: false })
+    await vi.waitFor(async () => expect((await balloon.read()).sizeBytes).toBe(2 ** 28), PATIENCE)
+    expect(seen.text).not.toContain('halted')
   },
 )
