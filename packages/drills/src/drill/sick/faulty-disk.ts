@@ -38,6 +38,7 @@ export class FaultyDisk {
   readonly #image: string
   readonly #server: Child<ImageCommand, ImageEvent>
   #answered: (() => void) | undefined
+  #isMounted = false
 
   private constructor(folder: string) {
     this.folder = folder
@@ -86,12 +87,18 @@ export class FaultyDisk {
 
   /** Mounts the disk again, which replays its journal. It rejects while a process uses the disk. */
   async remount(): Promise<void> {
-    await run('umount', this.folder)
+    if (this.#isMounted) await run('umount', this.folder)
+    this.#isMounted = false
+    // A dying process can keep the file system alive in its own mount namespace. A mount would then
+    // return that file system as it is, which is read-only after errors.
+    const device = await run('losetup', '--associated', this.#image)
+    if (device !== '') throw new Error(`the disk is still in use: ${device}`)
     await this.#mount()
   }
 
   async #mount(): Promise<void> {
     await run('mount', '-t', 'ext4', '-o', MOUNT_OPTIONS, this.#image, this.folder)
+    this.#isMounted = true
     // Without direct I/O, the loop device would send only one request at a time.
     await run('losetup', '--direct-io=on', await run('findmnt', '-no', 'SOURCE', this.folder))
   }
