@@ -107,6 +107,18 @@ export const SUBJECTS: readonly Subject[] = [
     long: { covers: 'every role by SSH, and a laptop that deploys within its quota' },
   },
   {
+    name: 'apps',
+    packages: ['compose', 'images', 'vms', 'endophyte'],
+    needs: ['root', 'qemu', 'mmdebstrap'],
+    reads: ['packages/node/bench/apps/**'],
+    short: { covers: "AVX, and the limits, modules and `sysctls` of a project's guest" },
+    long: {
+      covers: 'a comparison with a stock Docker host, and seven stacks through a power failure',
+      needs: ['app-programs'],
+      isExclusive: true,
+    },
+  },
+  {
     name: 'backup',
     packages: ['backup', 'places', 'storage'],
     needs: ['places'],

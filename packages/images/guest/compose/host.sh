@@ -1,6 +1,6 @@
 # Gives containers what they get from a stock Docker host (ADR 189). Owners cannot log in to do it.
 
-# Linux derives most of these from the size of the memory. They take none until they are used.
+# Linux derives many of these from the size of the memory. They take none until they are used.
 raise_limits() {
   while read -r name value; do echo "$value" > "/proc/sys/$name"; done << END
 fs/epoll/max_user_watches 4194304
@@ -8,10 +8,13 @@ fs/fanotify/max_user_marks 1048576
 fs/file-max 9223372036854775807
 fs/inotify/max_user_instances 1024
 fs/inotify/max_user_watches 1048576
+fs/nr_open 1073741816
 kernel/pid_max 4194304
 kernel/threads-max 131072
 net/core/rmem_max 8388608
 net/core/wmem_max 8388608
+net/ipv4/ping_group_range 0 2147483647
+net/unix/max_dgram_qlen 512
 vm/max_map_count 1048576
 vm/overcommit_memory 1
 END
