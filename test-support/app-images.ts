@@ -54,7 +54,7 @@ const RECIPES = {
       ...{ User: 'app', WorkingDir: '/opt/node-red' },
       Cmd: ['node', 'node_modules/node-red/red.js', '--userDir', '/data', 'flows.json'],
       // As in the official image, each health check starts Node.
-      Healthcheck: { Test: ['CMD', 'node', '/healthcheck.mjs'] },
+      Healthcheck: { Test: ['CMD', 'node', '/healthcheck'] },
     },
   },
   mosquitto: {

@@ -10,7 +10,7 @@ import {
   usesLanCard,
 } from '../../core/lan-device.ts'
 import type { ProjectSource } from '../../core/project-source.ts'
-import { healthCheckLines } from '../../core/read/health-check-costs.ts'
+import { healthCheckLines } from './health-check-costs.ts'
 import { findingLine } from '../../core/read/outline.ts'
 import { reachWarnings } from '../../core/read/reach.ts'
 import {

@@ -1,4 +1,4 @@
-/** The use of MongoDB, over one connection. It speaks only as much of OP_MSG and BSON as it needs. */
+/** The use of MongoDB, over one connection, with only as much of its protocol as that needs. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'

@@ -31,7 +31,7 @@ it('keeps only a few small pieces of an image in memory', async () => {
   let [heldCountMax, pieceBytesMax] = [0, 0]
   const send: BulkChannel['send'] = async (bytes, { onReleased } = {}) => {
     await channel.send(bytes)
-    pieceBytesMax = Math.max(pieceBytesMax, bytes.byteLength)
+    pieceBytesMax = Math.max(pieceBytesMax, (bytes as Uint8Array).byteLength)
     if (onReleased) heldCountMax = Math.max(heldCountMax, held.push(onReleased))
     if (held.length >= PIECES_MAX)
       await channel.flush().then(() => setImmediate(() => held.shift()?.()))

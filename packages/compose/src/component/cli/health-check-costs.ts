@@ -1,8 +1,8 @@
 /** Says in a plan what the health checks of a model cost. */
 import { bytesText, renderDuration } from '@mycelium/component/core'
-import type { ComposeModel, ComposeService } from '../project-source.ts'
-import { durationMsAt, valueAt } from './outline.ts'
-import type { Survival } from './survival-costs.ts'
+import type { ComposeModel, ComposeService } from '../../core/project-source.ts'
+import { durationMsAt, valueAt } from '../../core/read/outline.ts'
+import type { Survival } from '../../core/read/survival-costs.ts'
 
 const DAY_MS = 86_400_000
 /** Docker's interval for a check that sets none, or 0. */

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { ComposeModel } from '../../../src/core/project-source.ts'
-import { healthCheckLines } from '../../../src/core/read/health-check-costs.ts'
+import { healthCheckLines } from '../../../src/component/cli/health-check-costs.ts'
 
 const linesOf = (services: ComposeModel['services'], settings = {}): string[] =>
   healthCheckLines({ services } as ComposeModel, { survive: 'memory', ...settings })
