@@ -67,6 +67,9 @@ const FILES: Readonly<Record<string, readonly string[]>> = {
     'spores/component/node-types/store.ts',
     'spores/component/services/store.ts',
   ],
+  'excluded: what the guests have cost one machine in the last day': [
+    'vms/component/costs/store.ts',
+  ],
   'excluded: the key of an edge and logins of a client, which are not on a node': [
     'lan/component/edge/identity.ts',
     'access/component/cli-contexts.ts',
