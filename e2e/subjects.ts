@@ -199,11 +199,11 @@ export const SUBJECTS: readonly Subject[] = [
     needs: ['root', 'qemu'],
     short: {
       covers:
-        'projects of each mode in little memory, a power loss, endless allocation, and boot order',
+        'two projects with little memory, a power loss, endless allocation, and the boot order',
       isExclusive: true,
     },
     long: {
-      covers: 'sixteen projects on machines of 8 GiB, and their boots on one core',
+      covers: 'sixteen projects on 8 GiB, their boots on one core, and the modes that reboot',
       needs: ['curl'],
       isExclusive: true,
     },

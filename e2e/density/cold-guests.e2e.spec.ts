@@ -1,5 +1,6 @@
 /** Projects without replicated memory, on two machines that could not hold their whole sizes. */
 import { type DrillNode, findParentGroup } from '@mycelium/drills/testing'
+import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import { expect, test, vi } from 'vitest'
 import { CODE_MEBIBYTES, SmallMachines } from './small-machines.ts'
 
@@ -30,6 +31,7 @@ test(
   'projects with --survive disk and restart reserve what they need, and boot within that',
   { timeout: 3_600_000 },
   async ({ signal, skip }) => {
+    skip(!IS_LONG_FORM, 'only in the long form')
     if (PARENT === undefined) return skip('it needs root, and the memory controller of cgroups')
     await using machines = await SmallMachines.start(PARENT, LIMIT_MEBIBYTES, signal)
     const { lan, groups } = machines
