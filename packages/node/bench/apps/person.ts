@@ -9,7 +9,7 @@ import { once } from 'node:events'
 import { setTimeout } from 'node:timers/promises'
 import type { StackName } from './stacks.ts'
 import { documents } from './uses/documents.ts'
-import * as webUses from './uses/web-uses.ts'
+import { blog, calendar, git, home, java, monitor } from './uses/web-uses.ts'
 
 const NOTES_BEFORE = 3
 const NOTES_AFTER = 5
@@ -19,7 +19,7 @@ const PAUSE_MS = 200
 const PATIENCE_MS = 900_000
 
 const [name, address = ''] = process.argv.slice(2)
-const use = { ...webUses, documents }[name as StackName](address)
+const use = { blog, calendar, documents, git, home, java, monitor }[name as StackName](address)
 
 async function retry(attempt: () => Promise<unknown>): Promise<void> {
   for (const until = Date.now() + PATIENCE_MS; Date.now() < until; await setTimeout(1_000)) {
