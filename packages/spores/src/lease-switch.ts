@@ -35,7 +35,7 @@ interface Client {
   received: number
   sent: number
   heardAt: MonotonicMs
-  /** Until when it is sent elsewhere, because it holds a lease of a later generation. */
+  /** The time until which a holder of a later generation of leases is sent elsewhere. */
   shunnedUntil: MonotonicMs
 }
 

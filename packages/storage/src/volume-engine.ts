@@ -46,7 +46,7 @@ export interface OpenOptions extends AbortOptions {
 
 /** The bytes of data that were written to replicas, including those that brought one up to date. */
 export interface VolumeWrites {
-  /** Those for the replica on this node. */
+  /** The bytes that were written to the replica on this node. */
   readonly localBytes: number
   /** The sum of those for the other replicas. */
   readonly remoteBytes: number

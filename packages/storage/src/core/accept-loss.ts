@@ -2,7 +2,7 @@ import type { NodeId } from '@mycelium/interface'
 import { COPIES_MAX } from '../constants.ts'
 import { copyOn, type CopyRecord, isInSync, type VolumeRecord } from './record.ts'
 
-/** With a disk's id, this fills a word of a message. An older release sees an unknown disk. */
+/** This prefix and a disk's id fill a word of a message. Older releases see an unknown disk. */
 const ABANDONED = 'old-'
 
 /**

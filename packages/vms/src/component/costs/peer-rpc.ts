@@ -13,7 +13,7 @@ export interface CostsRequest {
 
 export interface CostsResponse {
   readonly slots: readonly CostSlot[]
-  /** With `withCode`: the memory of the code that its emulator on this host has translated. */
+  /** The memory of the code that its emulator on this host has translated. It needs `withCode`. */
   readonly translatedMebibytes?: number | undefined
 }
 

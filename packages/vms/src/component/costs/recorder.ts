@@ -53,7 +53,7 @@ export class CostRecorder implements AsyncDisposable {
   readonly #meter: CostMeter
   readonly #stopped = new AbortController()
   readonly #served: Disposable
-  /** By the id of the VM. */
+  /** The kept costs, by the id of the VM. */
   readonly #kept = new Map<string, Kept>()
   /** The file's operations in order. At most two wait, so a hung disk blocks only one thread. */
   #disk: Promise<void> = Promise.resolve()

@@ -164,7 +164,7 @@ export const vm = z.lazy(() =>
         message: z.string(),
       })
       .optional(),
-    /** With `withUsage`: what it has cost the machines that ran it, once that is measured. */
+    /** What it has cost the machines that ran it, once that is measured. It needs `withUsage`. */
     cost: costSummary.optional(),
     /** The number of CPUs. Nodes of the first release omit this field and the next. */
     cpus: z.int().optional(),
