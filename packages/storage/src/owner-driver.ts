@@ -13,7 +13,7 @@ import { REGION_BYTES } from './core/disk-history.ts'
 import type { Account } from './core/delegation.ts'
 import type { Delegation, Outcome, OwnerEffect, WaitReason } from './core/owner-state.ts'
 import { type Operation, Owner, type OwnerInput } from './core/owner.ts'
-import { encodeRecord, type VolumeRecord } from './core/record.ts'
+import { copyOn, encodeRecord, isInSync, type VolumeRecord } from './core/record.ts'
 import { copyName, type DataPath, type Line } from './data-path.ts'
 
 /**
@@ -234,6 +234,10 @@ export class OwnerDriver {
     const { signal } = this.#ended
     lease.update(encodeRecord(record), { signal }).then(
       () => {
+        for (const { node, state } of record.copies.filter((copy) => !isInSync(copy))) {
+          if (isInSync(copyOn(this.record, node)))
+            logger?.log('warn', 'storage:dropped', { id: this.id, node, state })
+        }
         this.#deps.emit('record', { id: this.id, record: structuredClone(record) })
         this.#step({ type: 'recorded' })
       },

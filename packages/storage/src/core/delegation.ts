@@ -5,7 +5,7 @@
  * owner or a successor. The fast path acknowledges only what all replicas have, and can report its
  * state at any time without waiting for a replica.
  */
-import type { NodeId } from '@mycelium/interface'
+import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { Change } from './messages.ts'
 import type { Delegation, OwnerState } from './owner-state.ts'
 
@@ -41,8 +41,18 @@ export function steadyNodes(state: OwnerState): NodeId[] | undefined {
   return isSteady ? state.sessions('current').map(({ node }) => node) : undefined
 }
 
+/** A delegation that is in force. */
+export interface Lent {
+  readonly delegation: Delegation
+  readonly until: MonotonicMs
+  /** The owner's `stalledMs` when it began. */
+  readonly stalledMs: number
+}
+
 /** Applies the fast path's report, as if the owner had sequenced and sent the changes itself. */
-export function settle(state: OwnerState, { nodes }: Delegation, account: Account): void {
+export function settle(state: OwnerState, lent: Lent, account: Account): void {
+  const { nodes } = lent.delegation
+  const stalledMs = state.stalledMs - lent.stalledMs
   const before = state.log.last
   for (const change of account.changes) state.log.add(change)
   const { regionBytes } = state.config
@@ -53,7 +63,7 @@ export function settle(state: OwnerState, { nodes }: Delegation, account: Accoun
     if (copy === undefined) continue
     peer.applied = before + copy.applied
     peer.durable = before + copy.durable
-    peer.session?.backdate(copy.waitedMs)
+    peer.session?.backdate(Math.max(0, copy.waitedMs - stalledMs))
     for (const [sequence, change] of state.log.after(peer.applied))
       peer.session?.apply(change, sequence)
   }

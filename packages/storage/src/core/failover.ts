@@ -48,12 +48,12 @@ function* recover(state: OwnerState): Procedure {
     state.wanted.continuity = record.continuity + 1
     yield () => state.record.continuity === state.wanted.continuity
   }
-  const until = state.now + state.config.slowMs
+  const until = state.runMs + state.config.slowMs
   while (!state.isRecovered) {
     yield () =>
       state.proposed === undefined &&
       greeted().length > 0 &&
-      (state.now >= until || !state.sessions('greeting').some(isAwaited))
+      (state.runMs >= until || !state.sessions('greeting').some(isAwaited))
     const sources = greeted().sort((one, other) => Number(isIntact(other)) - Number(isIntact(one)))
     if (sources[0]) yield* beforeUse(sources[0])
     if (sources.length > 1) yield* equalize(state, { sources, beforeUse }, yield* markedOn(sources))

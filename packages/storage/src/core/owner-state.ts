@@ -109,6 +109,8 @@ export class OwnerState {
   /** The backlog of each replica that the record lists as behind. */
   readonly backlogs: Map<NodeId, Backlog> = new Map()
   now: MonotonicMs = 0
+  /** The time in which this process did not run, and so could not read a replica's replies. */
+  stalledMs = 0
   /** The record that is known to be in the lease. */
   record: VolumeRecord
   /** The record that is being written, and may be in the lease already. */
@@ -142,6 +144,10 @@ export class OwnerState {
     this.sizeBytes = sizeBytes
     const nodes = copies.filter(({ isLeaving }) => !isLeaving).map(({ node }) => node)
     this.wanted = { sizeBytes, continuity, nodes }
+  }
+
+  get runMs(): number {
+    return this.now - this.stalledMs
   }
 
   emit(effect: OwnerEffect): void {

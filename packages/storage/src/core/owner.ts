@@ -7,7 +7,7 @@ import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import { COPIES_MAX } from '../constants.ts'
 import { equalize, scrub } from './equalize.ts'
 import { takeOver } from './failover.ts'
-import { type Account, settle, steadyNodes } from './delegation.ts'
+import { type Account, type Lent, settle, steadyNodes } from './delegation.ts'
 import {
   type Change,
   DONE,
@@ -20,7 +20,6 @@ import {
 } from './messages.ts'
 import { followBacklogs, isSameRecord, nextRecord, verifyMoves } from './next-record.ts'
 import {
-  type Delegation,
   type Outcome,
   type OwnerConfig,
   type OwnerEffect,
@@ -64,6 +63,8 @@ export type OwnerInput =
 
 /** The number of timer ticks in each `slowMs`. */
 const TICKS = 20
+/** An owner whose timer is late by more than this many ticks has stalled. */
+const STALL_TICKS = 2
 
 export class Owner {
   readonly #state: OwnerState
@@ -80,7 +81,7 @@ export class Owner {
   #waiting: WaitReason | undefined
   /** The loan number under which the replicas have just lent their disks. */
   #loan: number | undefined
-  #lent: { readonly delegation: Delegation; readonly until: MonotonicMs } | undefined
+  #lent: Lent | undefined
 
   constructor(config: OwnerConfig, now: MonotonicMs) {
     this.#state = new OwnerState(config)
@@ -110,8 +111,10 @@ export class Owner {
   step(input: OwnerInput, now: MonotonicMs): OwnerEffect[] {
     const state = this.#state
     state.now = now
-    const isTick = now >= this.#tickAt
-    if (isTick) this.#tickAt = now + state.config.slowMs / TICKS
+    const [lateMs, tickMs] = [now - this.#tickAt, state.config.slowMs / TICKS]
+    const isTick = lateMs >= 0
+    if (isTick) this.#tickAt = now + tickMs
+    if (lateMs > STALL_TICKS * tickMs) state.stalledMs += lateMs
     this.#take(input)
     if (this.#lent) {
       if (input.type !== 'tick' || now >= this.#lent.until) state.emit({ type: 'recall' })
@@ -139,7 +142,7 @@ export class Owner {
     if (!nodes || state.log.bytes > 0 || !state.sessions('current').every((one) => one.isIdle))
       return
     const delegation = { loan, nodes, sizeBytes: state.record.sizeBytes }
-    this.#lent = { delegation, until: state.now + state.config.slowMs }
+    this.#lent = { delegation, until: state.now + state.config.slowMs, stalledMs: state.stalledMs }
     state.emit({ type: 'lend', delegation })
   }
 
@@ -160,7 +163,7 @@ export class Owner {
       case 'lost':
         return this.#session(input.session)?.end('broken')
       case 'returned':
-        if (this.#lent) settle(this.#state, this.#lent.delegation, input.account)
+        if (this.#lent) settle(this.#state, this.#lent, input.account)
         return (this.#lent = undefined)
       case 'recorded':
         return this.#state.proposed && this.#adopt(this.#state.proposed)

@@ -1,4 +1,4 @@
-import type { MonotonicMs, NodeId } from '@mycelium/interface'
+import type { NodeId } from '@mycelium/interface'
 import { REQUESTS_MAX } from '../constants.ts'
 import { type Change, type Fault, faultOf, isFault, type Reply, type Request } from './messages.ts'
 import type { Procedure } from './procedures.ts'
@@ -15,7 +15,8 @@ export type SessionEffect =
   | { readonly type: 'disconnect'; readonly session: number }
 
 interface Host {
-  readonly now: MonotonicMs
+  /** A clock that stands still while the owner is stalled. */
+  readonly runMs: number
   emit(effect: SessionEffect): void
 }
 
@@ -23,7 +24,7 @@ interface Call {
   readonly request: Request
   /** The sequence number in the log, if the request is a change. */
   readonly sequence: number | undefined
-  sentAt: MonotonicMs
+  sentAt: number
   reply?: Reply
 }
 
@@ -61,7 +62,7 @@ export class Session {
   /** The sequence numbers of unconfirmed changes, in ascending order. */
   readonly #unapplied = new Set<number>()
   #lastId = 0
-  #silentSince: MonotonicMs | undefined
+  #silentSince: number | undefined
 
   constructor(host: Host, id: number, node: NodeId) {
     this.#host = host
@@ -86,10 +87,10 @@ export class Session {
     return this.#unapplied.size >= REQUESTS_MAX / 2
   }
 
-  /** How long the oldest request has waited. */
+  /** How long the oldest request has waited, without the owner's own stalls. */
   get waitedMs(): number {
     const since = this.#silentSince ?? this.#sent.values().next().value?.sentAt
-    return this.#host.now - (since ?? this.#host.now)
+    return this.#host.runMs - (since ?? this.#host.runMs)
   }
 
   get isIdle(): boolean {
@@ -98,7 +99,7 @@ export class Session {
 
   /** Counts the time that the fast path already waited for this replica, until its next reply. */
   backdate(ms: number): void {
-    if (!this.isEnded) this.#silentSince = this.#host.now - ms
+    if (!this.isEnded) this.#silentSince = this.#host.runMs - ms
   }
 
   /** The sequence number of the oldest change that was sent and is not confirmed. */
@@ -161,7 +162,7 @@ export class Session {
   #send(): void {
     for (const call of this.#queued.splice(0, REQUESTS_MAX - this.#sent.size)) {
       const id = ++this.#lastId
-      call.sentAt = this.#host.now
+      call.sentAt = this.#host.runMs
       this.#sent.set(id, call)
       this.#host.emit({ type: 'send', session: this.id, id, request: call.request })
     }
