@@ -18,6 +18,7 @@ import {
 import { note } from '../support/steps.ts'
 import type { GuestOutcome, Outcome } from './plan.ts'
 import type { RowAnswer } from './programs/row-clients.ts'
+import { ReplicaDrops } from './replica-drops.ts'
 import { createRowVm, deployRowProject, type Guest, importRowImage } from './row-guests.ts'
 
 const CLIENTS = fileURLToPath(new URL('programs/row-clients.ts', import.meta.url))
@@ -128,6 +129,7 @@ export class Rig {
   async observe(fault: () => Promise<() => Promise<unknown>>): Promise<Outcome> {
     this.#beganAt = Date.now()
     note(`the fault begins at ${new Date(this.#beganAt).toISOString()}`)
+    using drops = new ReplicaDrops(this.lan.nodes)
     const cure = await fault()
     const endedAt = Date.now()
     await cure()
@@ -139,7 +141,10 @@ export class Rig {
     // A guest that was still booting, or that moves late, must not escape the outcome.
     await this.waitProtected()
     const events = await this.#events()
-    const outcomes = this.#guests.map((guest) => this.#outcomeOf(guest, events, endedAt))
+    const outcomes = this.#guests.map(async (guest) => {
+      const outcome = await this.#outcomeOf(guest, events, endedAt)
+      return { ...outcome, drops: Math.max(outcome.drops, await drops.countOf(guest.name)) }
+    })
     return { guests: await Promise.all(outcomes), protectedMs }
   }
 
@@ -151,10 +156,6 @@ export class Rig {
       new Set(answers.map((answer) => answer[key])).size - 1
     const types = events.filter(({ subject }) => subject === name).map(({ type }) => type)
     const countOf = (wanted: string): number => types.filter((type) => type === wanted).length
-    // A volume is reported as degraded again whenever the cause changes.
-    const replicaDrops = types
-      .filter((type) => type === 'volume.degraded' || type === 'volume.healthy')
-      .filter((type, index, states) => type === 'volume.degraded' && states[index - 1] !== type)
     const { acknowledged, lost } = answers.find((answer) => answer.lost !== undefined)!
     return {
       ...{ name, mode, acknowledged, lost: lost! },
@@ -164,7 +165,7 @@ export class Rig {
       reboots: changesOf('bootId'),
       hasMoved: (await this.hostOf(name)) !== host,
       takeovers: countOf('vm.takeover'),
-      drops: Math.max(countOf('vm.unprotected'), replicaDrops.length),
+      drops: countOf('vm.unprotected'),
     }
   }
 
