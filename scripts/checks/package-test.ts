@@ -57,8 +57,26 @@ test('a wrong architecture or version is refused', () => {
 test('the package brings QEMU and passt, and a prerelease is older than its release', () => {
   assert.match(deb, /\/mycelium_99\.0\.0~rc\.1_(amd64|arm64)\.deb$/)
   const field = (name: string): string => run('dpkg-deb', '--field', deb, name)
-  assert.match(field('Depends'), /qemu-system-(x86|arm) \(>= 1:7\.2\), passt/)
+  assert.match(field('Depends'), /qemu-system-(x86|arm) \(>= 1:7\.2\) \| [^,]+, passt/)
   run('dpkg', '--compare-versions', field('Version'), 'lt', '99.0.0')
+})
+
+test("Proxmox's own QEMU is enough for the package", () => {
+  const [qemu = ''] = /qemu-system[^,]+/.exec(run('dpkg-deb', '--field', deb, 'Depends')) ?? []
+  const status = join(scratch, 'proxmox-status')
+  const fields = {
+    Package: 'pve-qemu-kvm',
+    Status: 'install ok installed',
+    Architecture: run('dpkg', '--print-architecture'),
+    Version: '11.0.0-2',
+    Provides: 'qemu-system-x86, qemu-system-arm',
+    Conflicts: 'qemu-system-x86, qemu-system-arm',
+  }
+  const lines = Object.entries(fields).map(([name, value]) => `${name}: ${value}\n`)
+  writeFileSync(status, lines.join(''))
+  const folders = [`State::status=${status}`, `State::lists=${scratch}`, `Cache=${scratch}`]
+  const options = folders.flatMap((folder) => ['--option', `Dir::${folder}`])
+  assert.doesNotMatch(run('apt-get', '--simulate', ...options, 'satisfy', qemu), /^Remv /m)
 })
 
 test('the plain archive runs anywhere with its own Node, and has its version', () => {

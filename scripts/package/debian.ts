@@ -84,12 +84,14 @@ function controlOf(
   libraries: readonly string[],
   bytes: number,
 ): string {
+  // Proxmox's QEMU conflicts with Debian's, and provides its name only without a version.
+  const qemu = `${target.qemu} (>= 1:7.2) | pve-qemu-kvm (>= 7.2)`
   return `Package: mycelium
 Version: ${debianVersion(version)}
 Architecture: ${target.name}
 Maintainer: ${MAINTAINER}
 Installed-Size: ${Math.ceil(bytes / 1_024)}
-Depends: ${[...libraries, `${target.qemu} (>= 1:7.2)`, ...DEPENDS].join(', ')}
+Depends: ${[...libraries, qemu, ...DEPENDS].join(', ')}
 Suggests: ${SUGGESTS.join(', ')}
 Section: admin
 Priority: optional
