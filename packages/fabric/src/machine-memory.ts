@@ -12,6 +12,7 @@ export interface MachineMemory {
   readonly availableBytes: number
 }
 
+const ZFS_STATISTICS = '/proc/spl/kstat/zfs/arcstats'
 const VERSION_1 = {
   mount: '/sys/fs/cgroup/memory',
   limit: 'memory.limit_in_bytes',
@@ -28,7 +29,16 @@ const VERSION_2 = {
 /** Returns the machine's memory, within the limits of this process's cgroup and those above it. */
 export function measureMemory(): MachineMemory {
   // libuv reports the kernel's `MemAvailable` as free.
-  return withinCgroups({ totalBytes: totalmem(), availableBytes: freemem() }, readOrEmpty)
+  const availableBytes = freemem() + shrinkableZfsBytes(readOrEmpty(ZFS_STATISTICS))
+  return withinCgroups({ totalBytes: totalmem(), availableBytes }, readOrEmpty)
+}
+
+/** Returns how much of its cache ZFS gives up under pressure. `MemAvailable` leaves that out. */
+export function shrinkableZfsBytes(statistics: string): number {
+  // Each line has a name, a type and a value.
+  const [, size = 0] = /^size +\d+ +(\d+)$/m.exec(statistics) ?? []
+  const [, sizeMin = size] = /^c_min +\d+ +(\d+)$/m.exec(statistics) ?? []
+  return Math.max(0, Number(size) - Number(sizeMin))
 }
 
 /** @param read - returns the text of a file, or an empty one if there is none */
@@ -59,6 +69,6 @@ function readOrEmpty(path: string): string {
   try {
     return readFileSync(path, 'latin1')
   } catch {
-    return '' // The group has no limit of this kind.
+    return '' // The group has no limit of this kind, or the machine has no ZFS.
   }
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { withinCgroups } from '../src/machine-memory.ts'
+import { shrinkableZfsBytes, withinCgroups } from '../src/machine-memory.ts'
 
 const MACHINE = { totalBytes: 1_000, availableBytes: 900 }
 const within = (files: Record<string, string>) =>
@@ -27,6 +27,12 @@ it('finds the limit of version 1 at the mount point, as in a container', () => {
       '/sys/fs/cgroup/memory/memory.stat': 'inactive_file 7\ntotal_inactive_file 50\n',
     }),
   ).toEqual({ totalBytes: 600, availableBytes: 150 })
+})
+
+it("counts ZFS's cache as available down to its minimum", () => {
+  const statistics = (size: number) =>
+    `name      type data\nc_min     4    100\nsize      4    ${size}\ndata_size 4    9000\n`
+  expect([statistics(700), statistics(50), ''].map(shrinkableZfsBytes)).toEqual([600, 0, 0])
 })
 
 it('keeps the figures of the machine without a limit', () => {
