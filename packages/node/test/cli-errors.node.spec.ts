@@ -166,6 +166,8 @@ describe('join', () => {
         async () => [await nodes.token('up')],
         "unknown command '[token]'",
       ],
+      ['the token of a bridge', () => ['mycbridge1_AbC-1'], "unknown command '[token]'"],
+      ['the token of an edge', () => ['mycedge1_AbC-1'], "unknown command '[token]'"],
       ['without a token', () => ['join', ...at('new')], /^the token is missing: give --token-file/],
       [
         'a file that is not there',
