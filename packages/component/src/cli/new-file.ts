@@ -7,16 +7,23 @@ import { ExistsError, UsageError } from '../errors.ts'
  * mistyped one were created, nobody would find the file.
  *
  * @param make - produces the content. It may be slow, so it is called only once the file is open.
+ * @param mode - the mode that the file gets once it is written
  * @throws {ExistsError} if the file exists; nothing was changed
  * @throws {UsageError} if the path cannot name a file; nothing was changed
  * @throws the system error, with its code and the path, if writing failed
  */
-export async function writeNewFile(path: string, make: () => Promise<Uint8Array>): Promise<void> {
+export async function writeNewFile(
+  path: string,
+  make: () => Promise<Uint8Array>,
+  mode?: number,
+): Promise<void> {
   if (path === '') throw new UsageError('the name of the file is empty')
   try {
     await using file = await open(path, 'wx', 0o600)
     try {
       await file.writeFile(await make())
+      // By now, the path may name another file.
+      if (mode !== undefined) await file.chmod(mode)
       await file.sync()
     } catch (error) {
       await unlink(path)

@@ -1,4 +1,3 @@
-import { chmod } from 'node:fs/promises'
 import { EXIT_FAILED, EXIT_OK } from '@mycelium/component'
 import { type CommandContext, writeNewFile } from '@mycelium/component/cli'
 import { describeHardwareReport, type HardwareReport } from '../core/hardware-report.ts'
@@ -18,14 +17,14 @@ export async function writeReport(
   file = `mycelium-report-${new Date().toISOString().slice(0, 19).replaceAll(':', '')}.json`,
 ): Promise<number> {
   const measured = Promise.withResolvers<HardwareReport>()
-  await writeNewFile(file, async () => {
+  const measure = async (): Promise<Buffer> => {
     context.progress('measuring for at most three minutes')
     const report = await measureHardware(init, context)
     measured.resolve(report)
     return Buffer.from(`${JSON.stringify({ schema: SCHEMA, ...report }, null, 2)}\n`)
-  })
+  }
   // After sudo, the user must be able to read and send it.
-  await chmod(file, 0o644)
+  await writeNewFile(file, measure, 0o644)
   const report = await measured.promise
   context.result(SCHEMA, { file, ...report }, () => [
     '',
