@@ -85,7 +85,8 @@ async function readBackup(file: string | undefined): Promise<CommandOptions<'kv.
 }
 
 const OLDER_COPIES =
-  'Projects and VMs may boot from older copies of their disks, without their last writes.'
+  'Projects and VMs may boot from older copies of their disks, without their last writes. ' +
+  'A volume may go on from an older replica, which then overwrites the newer ones.'
 
 export async function restoreState(
   command: Command,
