@@ -1,4 +1,4 @@
-import { CHUNK_BYTES, TABLE_PAGE_CHUNKS } from '../constants.ts'
+import { BLOCK_BYTES, CHUNK_BYTES, TABLE_PAGE_CHUNKS } from '../constants.ts'
 import { SharedSync } from '../shared-sync.ts'
 import type { StoredFile } from '../stored-file.ts'
 import { chunkOf, type ChunkPart, maskOf, type Run } from './block-mask.ts'
@@ -33,6 +33,8 @@ const PADDING_BYTES_MAX = 2 ** 19
  * writes the pages of the heads more often.
  */
 const UNCHECKPOINTED_BYTES_MAX = 32 * 2 ** 20
+/** The same bound as a count, because a record of zeroes is tiny but takes as long to replay. */
+export const UNCHECKPOINTED_RECORDS_MAX: number = UNCHECKPOINTED_BYTES_MAX / BLOCK_BYTES
 const ZERO_CHUNK = Buffer.alloc(CHUNK_BYTES)
 
 /** Fills `target` with the content to save. Resolves to false if that is damaged. */
@@ -65,6 +67,8 @@ export class BlockLog {
   readonly #changedPages = new Set<number>()
   #end: LogEnd
   #checkpointed: number
+  /** The number of records since the last checkpoint began. */
+  #recordCount = 0
   #padded = 0
   /** The batch that appends can still join, and the end of all batches. */
   #gathering: Batch | undefined
@@ -201,7 +205,9 @@ export class BlockLog {
     for (const [chunk, head] of heads) this.#setHead(chunk, head)
     this.#end = { position, sum }
     this.#padded = Math.max(this.#padded, position + padding)
-    if (position - this.#checkpointed >= Math.min(this.#checkpointed, UNCHECKPOINTED_BYTES_MAX))
+    this.#recordCount += drafts.length
+    const dueAt = this.#checkpointed + Math.min(this.#checkpointed, UNCHECKPOINTED_BYTES_MAX)
+    if (position >= dueAt || this.#recordCount >= UNCHECKPOINTED_RECORDS_MAX)
       void this.#checkpoint()
   }
 
@@ -210,6 +216,7 @@ export class BlockLog {
     const [end, pages] = [this.#end, [...this.#changedPages]]
     const write = async (): Promise<void> => {
       this.#changedPages.clear()
+      this.#recordCount = 0
       for (const index of pages) await this.#heads.write(index)
       await this.#syncHeads.run()
       await this.#file.write(encodeCheckpoint(end), 0)

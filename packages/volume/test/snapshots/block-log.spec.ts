@@ -1,6 +1,8 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { BLOCK_BYTES, CHUNK_BYTES } from '../../src/constants.ts'
-import { HEADER_BYTES } from '../../src/snapshots/log-record.ts'
+import { BlockLog, UNCHECKPOINTED_RECORDS_MAX } from '../../src/snapshots/block-log.ts'
+import { CHECKPOINT_BYTES, decodeCheckpoint, HEADER_BYTES } from '../../src/snapshots/log-record.ts'
+import { createMemoryFile } from '../unreliable-file.ts'
 import { contentOf, Machine } from './snapshot-kit.ts'
 
 const SIZE_BYTES = 16 * CHUNK_BYTES
@@ -86,6 +88,27 @@ it('replays neither a torn record, nor an intact one that it has left behind', a
   await machine.stored.get('1.blocks')!.write(stale, end + RECORD_BYTES)
   await machine.open()
   expect(await isExact(machine)).toBe(true)
+})
+
+it('leaves few records to replay, even if they are of zeroes and take little space', async () => {
+  const records = createMemoryFile()
+  const log = await BlockLog.open([records, createMemoryFile()])
+  const append = (count: number, within: number, byte: number): Promise<void> => {
+    const offsets = Array.from({ length: count }, (_, chunk) => chunk * CHUNK_BYTES + within)
+    const runs = offsets.map((offset) => ({ offset, length: BLOCK_BYTES }))
+    return log.append(runs, async (_, target) => target.fill(byte).length > 0)
+  }
+  const checkpoint = async (): Promise<number> => {
+    const bytes = Buffer.alloc(CHECKPOINT_BYTES)
+    await records.read(bytes, 0)
+    return decodeCheckpoint(bytes).position
+  }
+  // The log is then so long that its size asks for no checkpoint below.
+  await append(100, 0, 1)
+  await log.settle()
+  const before = await checkpoint()
+  await append(UNCHECKPOINTED_RECORDS_MAX, BLOCK_BYTES, 0)
+  await expect.poll(checkpoint).toBe(before + UNCHECKPOINTED_RECORDS_MAX * HEADER_BYTES)
 })
 
 it.each([4, 8, 16, HEADER_BYTES])('finds and repairs damage at byte %i of a record', async (at) => {
