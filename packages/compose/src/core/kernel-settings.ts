@@ -16,7 +16,9 @@ const OF_FIRST_NETWORK = [
   /^net\.ipv[46]\.neigh\.default\./,
 ]
 
-function isOfGuest(name: string, service: ComposeService): boolean {
+function isOfGuest(given: string, service: ComposeService): boolean {
+  // The runtimes also accept slashes between the parts of a name.
+  const name = given.replaceAll('/', '.')
   if (OF_IPC.test(name)) return service['ipc'] === 'host'
   if (!name.startsWith('net.')) return name !== 'kernel.domainname'
   return service['network_mode'] === 'host' || OF_FIRST_NETWORK.some((names) => names.test(name))

@@ -14,6 +14,7 @@ it('settings of the whole kernel go to the guest, and the plan says so', async (
       - net.core.rmem_max=7500000
       - net.core.somaxconn=1024
       - kernel.shmmax=1000000
+      - net/ipv4/ip_forward=1
   vpn:
     image: vpn
     network_mode: host
@@ -26,13 +27,13 @@ it('settings of the whole kernel go to the guest, and the plan says so', async (
   ])
   const { services } = guestModel(source, [], String).model
   expect(Object.values(services).map((one) => Object.keys(one['sysctls'] ?? {}))).toEqual([
-    ['kernel.shmmax', 'net.core.somaxconn'],
+    ['kernel.shmmax', 'net.core.somaxconn', 'net/ipv4/ip_forward'],
     [],
   ])
   expect(warnings.filter((line) => line.includes('sysctls'))).toEqual([
     'compose.yaml:5: sysctls: vm.max_map_count is set for the whole guest',
     'compose.yaml:6: sysctls: net.core.rmem_max is set for the whole guest',
-    'compose.yaml:12: sysctls: net.ipv4.ping_group_range is set for the whole guest',
+    'compose.yaml:13: sysctls: net.ipv4.ping_group_range is set for the whole guest',
   ])
 })
 
