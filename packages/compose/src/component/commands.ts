@@ -272,7 +272,7 @@ export const PROJECT_COMMANDS = {
         hashPauseMs: z.int().optional(),
         /** As in `vm.plan`, and also for a project that has a guest. */
         emulationCost: z.string().optional(),
-        /** True if its guest goes on reserving all of its guessed size. */
+        /** True if its guest will reserve all of its guessed size. */
         lacksCeiling: z.boolean().optional(),
         link: VM_COMMANDS['vm.plan'].output.unwrap().shape.link,
         /** As in `vm.plan`. */

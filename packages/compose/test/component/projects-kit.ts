@@ -281,6 +281,7 @@ export class ProjectsKit {
       membership: { node: membership.node, state: membership.state, status, addEventListener },
       fabric: Object.defineProperty({ nodeId: membership.node }, 'peers', { get: peers }),
       directory: {
+        node: () => ({}),
         offersOf: (wanted: string) => this.#offers().filter((one) => one.service === wanted),
       },
       vmDisks: this.vmDisks,

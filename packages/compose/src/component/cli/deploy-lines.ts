@@ -11,6 +11,7 @@ import { plainHttpHosts } from '../../core/registry-settings.ts'
 import type { Result } from '../commands.ts'
 
 const OLD_PASSWORD = 'an imported database accepts only its old password, so set that in .env'
+const AFTER_UPDATE = 'only what the guest needs after a finished upgrade and an update'
 
 type Settings = GuestSettings & { readonly backups?: number | undefined }
 
@@ -142,7 +143,7 @@ export function choiceLines(
         ? `  memory:  each host reserves ${active} MiB (${emulated} without KVM), ` +
           'and later what the guest needs'
         : `  memory:  up to ${active} MiB on the active host, ${standby} MiB reserved on a standby`,
-      ...(awaitsUpdate ? ['           after an update, only what the guest needs'] : []),
+      ...(awaitsUpdate ? [`           ${AFTER_UPDATE}`] : []),
       `  traffic: ${traffic}`,
       `  latency: ${waiting}`,
     ]

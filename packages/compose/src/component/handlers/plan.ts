@@ -1,7 +1,8 @@
 /** Computes what a deploy would do, without changing anything. */
-import { codeOf, UsageError } from '@mycelium/component'
+import { codeOf, mayWriteFormat, UsageError } from '@mycelium/component'
 import { changeRules, describeRules } from '@mycelium/component/core'
 import { whyReserved } from '@mycelium/vms'
+import { isElastic } from '@mycelium/vms/core'
 import { diskChanges, isGrown, needsConfirmation, settleDisk } from '../../core/disk-changes.ts'
 import { lanDeviceLacks } from '../../core/lan-device.ts'
 import { lanPortsOf, isForLan, newlyOpened, typedPortsOf } from '../../core/lan-ports.ts'
@@ -88,7 +89,7 @@ export async function plan(
     siteDelay,
   } = await survey(context, input, call)
   const isNew = vm === undefined || record.stage === 'new'
-  const lacksCeiling = (vm?.survive ?? 'memory') === settings.survive ? vm?.lacksCeiling : undefined
+  const lacksCeiling = willLackCeiling(context, vm, settings)
   const costs = { hashPauseMs, emulationCost, link, siteDelay, lacksCeiling }
   const known = { isNew, settings, hosts, lacks, noWayOut, changes, warnings, ...costs }
   if (isNew || lacks.length > 0) return known
@@ -110,6 +111,18 @@ export async function plan(
     }
   }
   return { ...known, changes: [...changes, UNKNOWN_CHANGES] }
+}
+
+/** A guest that gets `--survive disk` or `restart` now needs a later format for its ceiling. */
+function willLackCeiling(
+  context: Context,
+  vm: Vm | undefined,
+  { survive = 'memory', memoryMebibytes = 0, memoryFloorMebibytes }: ProjectSettings,
+): boolean | undefined {
+  if (vm && (vm.survive ?? 'memory') === survive) return vm.lacksCeiling
+  if (survive === 'memory' || !isElastic({ memoryMebibytes, memoryFloorMebibytes }))
+    return undefined
+  return !mayWriteFormat(context, 'vm-cold-ceiling', 1) || undefined
 }
 
 export async function survey(context: Context, input: Deployment, call: Call): Promise<Survey> {

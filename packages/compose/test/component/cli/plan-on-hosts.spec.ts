@@ -85,7 +85,7 @@ it('an obstacle that passes during the plan is not blamed on the mode', async ()
 
 it.each([
   [undefined, /memory: {2}each host reserves 656 MiB/],
-  [true, /1024 MiB reserved on a standby\n +after an update, only what the guest needs/],
+  [true, /1024 MiB reserved on a standby\n +only what the guest needs after a finished/],
 ])(
   'a plan for --survive disk says what is reserved, if it lacks a ceiling: %s',
   async (lacksCeiling, text) => {

@@ -1,6 +1,7 @@
 /** Tests the deploys that change the disk of an existing project. */
+import { offersOfFormats } from '@mycelium/component'
 import { describe, expect, it } from 'vitest'
-import { deployed, name, SHOP, useSharedState } from '../projects-kit.ts'
+import { deployed, name, ProjectsKit, SHOP, useSharedState } from '../projects-kit.ts'
 
 useSharedState()
 
@@ -33,6 +34,16 @@ describe('--disk', () => {
 })
 
 describe('--survive', () => {
+  it('plans a ceiling for disk only if all machines can keep it', async () => {
+    const kit = new ProjectsKit()
+    const defaults = { survive: 'disk', memoryMebibytes: 1_024, memoryFloorMebibytes: 256 } as const
+    const plan = () => kit.run('project.plan', { name, source: SHOP as never, defaults })
+    expect((await plan()).lacksCeiling).toBe(true)
+    const origin = { node: kit.self, endpoints: [], isReached: true }
+    kit.offers = offersOfFormats({ 'vm-cold-ceiling': 1 }).map((one) => ({ ...one, ...origin }))
+    expect((await plan()).lacksCeiling).toBeUndefined()
+  })
+
   it.each([
     ['memory', 'disk', 'its disk', 'its memory and open connections'],
     ['memory', 'restart', 'its disk and its volumes', 'its memory and open connections, and ALL'],
