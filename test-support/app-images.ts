@@ -74,7 +74,10 @@ const RECIPES = {
   prometheus: {
     packages: ['prometheus', 'prometheus-node-exporter'],
     writable: ['prometheus'],
-    config: { User: 'app', Cmd: ['prometheus', '--storage.tsdb.path=/prometheus'] },
+    config: {
+      ...{ User: 'app', WorkingDir: '/etc/prometheus' },
+      Cmd: ['prometheus', '--config.file=prometheus.yml', '--storage.tsdb.path=/prometheus'],
+    },
   },
   tomcat: {
     packages: ['openjdk-17-jre-headless', 'tomcat10', 'tomcat10-examples'],
@@ -88,7 +91,7 @@ const RECIPES = {
   radicale: {
     packages: ['radicale', 'tzdata'],
     writable: ['data'],
-    finish: (root) => runTool('chroot', [root, 'python3', '-m', 'compileall', '-q', '/usr/lib']),
+    finish: compilePython,
     config: {
       Cmd: ['radicale', '--config=', '--hosts=0.0.0.0:5232', '--storage-filesystem-folder=/data'],
     },
@@ -109,7 +112,9 @@ export async function prepareImage(name: ImageName): Promise<string> {
   const own = join(import.meta.dirname, 'app-files', name)
   const files = fs.globSync('**/*', { cwd: own, withFileTypes: true }).filter((one) => one.isFile())
   const texts = files.map((one) => fs.readFileSync(join(one.parentPath, one.name), 'utf8')).sort()
-  const version = hash('sha256', JSON.stringify([RECIPES[name], String(finish), texts]))
+  // A test runner rewrites the text of functions, so this file stands for that of `finish`.
+  const code = String(finish && fs.readFileSync(import.meta.filename, 'utf8'))
+  const version = hash('sha256', JSON.stringify([RECIPES[name], code, texts]))
   await using build = await openBuildContext({})
   const made = await build.cache.getOrBuild(`app-${name}-${version.slice(0, 16)}`, async (to) => {
     const root = join(to, 'root')
@@ -156,8 +161,9 @@ function addCondaProgram(root: string, name: string): void {
   const program = join(programDirectory('app-programs'), name)
   fs.copyFileSync(program, join(root, 'usr/local/bin', name))
   const libraries = execFileSync('ldd', [program], { encoding: 'utf8' })
+  fs.mkdirSync(join(root, 'usr/local/lib'), { recursive: true })
   for (const [path] of libraries.matchAll(/\S+\/app-programs\/\S+/g))
-    fs.cpSync(path, join(root, 'usr/local/lib', basename(path)), { dereference: true })
+    fs.copyFileSync(path, join(root, 'usr/local/lib', basename(path)))
 }
 
 /** Debian's WordPress links to other packages, whereas the official image has it in one piece. */
@@ -174,6 +180,13 @@ function addNodeRed(root: string): void {
   fs.copyFileSync(process.execPath, join(root, 'usr/local/bin/node'))
   const options = ['--silent', '--ignore-scripts', '--omit=dev', '--omit=optional']
   runTool('npm', ['install', ...options, '--prefix', join(root, 'opt/node-red'), NODE_RED], root)
+}
+
+/** An archive has no file times, so the byte code must not depend on them. */
+function compilePython(root: string): void {
+  const compile = 'python3 -m compileall -qf --invalidation-mode unchecked-hash /usr/lib/python3*'
+  // A file that does not compile is harmless, unless it is imported.
+  runTool('chroot', [root, 'sh', '-c', `${compile} || [ $? = 1 ]`])
 }
 
 function setUpTomcat(root: string): void {

@@ -1,14 +1,14 @@
 /**
  * Measures what real applications cost two machines in namespaces while they are idle. Each stack
  * is deployed alone with default options, used briefly, and left alone. The baseline is an idle
- * nginx. It needs root, and `node scripts/ci/install.ts app-programs`.
+ * nginx. It needs root, and `npm run app-programs`.
  *
  * `BENCH_SECONDS` is the wait before each measurement, and `BENCH_STACKS` lists the stacks.
  */
 import type { DrillLan } from '@mycelium/drills/testing'
-import { benchNumber } from '@mycelium/test-support/bench-settings'
+import { benchKinds, benchNumber } from '@mycelium/test-support/bench-settings'
 import { median } from '@mycelium/test-support/statistics'
-import { deployStack, type StackName, STACKS } from './apps/stacks.ts'
+import { deployStack, prepareStack, type StackName, STACKS } from './apps/stacks.ts'
 import { useStack } from './apps/use-stack.ts'
 import { type IdleUse, measureIdle, ROLES } from './density/idle-use.ts'
 import { figure, type LanFiles, onLan } from './lan/kit.ts'
@@ -16,9 +16,7 @@ import { FileServer } from './load/file-server.ts'
 
 const MIB = 2 ** 20
 const WAIT_MS = benchNumber('SECONDS', 300) * 1_000
-const NAMES = (Object.keys(STACKS) as StackName[]).filter(
-  (name) => process.env['BENCH_STACKS']?.includes(name) ?? true,
-)
+const NAMES = benchKinds(Object.keys(STACKS) as StackName[], 'STACKS')
 /** Converts kB/s to GB a day. */
 const DAILY = 86_400 / 1e6
 
@@ -59,5 +57,7 @@ async function measure(lan: DrillLan, { folder }: LanFiles): Promise<object[]> {
 }
 
 export async function bench(): Promise<readonly object[]> {
+  // A build blocks this process, which must read the logs of the daemons.
+  for (const name of NAMES) await prepareStack(name)
   return await onLan(measure)
 }
