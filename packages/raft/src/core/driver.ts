@@ -190,9 +190,12 @@ export class RaftDriver<Result> {
   advanceTo(now: MonotonicMs): void {
     this.#now = Math.max(now, this.#now)
     const due = Math.floor((this.#now - this.#startMs) / this.#tickMs)
-    const { count, awake } = ticksToDeliver(due - this.#ticks, this.#node.config)
+    const elapsed = due - this.#ticks
+    const { count, awake } = ticksToDeliver(elapsed, this.#node.config)
+    // A pause loses ticks, but not the one that a timer could have delivered before it.
+    const skipped = count < elapsed && this.skipsTimer ? 1 : 0
     this.#ticks = due
-    for (let tick = 0; tick < count; tick++) {
+    for (let tick = 0; tick < count + skipped; tick++) {
       if (tick < awake && this.#writes.isWaiting) this.#disk.waited()
       this.#node.tick()
     }

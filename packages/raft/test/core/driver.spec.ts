@@ -89,6 +89,25 @@ describe('a driver', () => {
     expect([200, ...campaignsAt(true)]).toEqual(campaignsAt(false))
   })
 
+  it('does not lose the tick without a timer if the process is paused after it', () => {
+    const campaignsAt = (sharesWakeUps: boolean): number => {
+      const bench = new Bench(['a', 'b', 'c'], { sharesWakeUps })
+      bench.now = 150
+      bench.driver.step(
+        [{ type: 'heartbeat', from: 'b', to: 'a', term: 2, commit: 0, round: 1 }],
+        bench.now,
+      )
+      bench.settle()
+      while (bench.node.role === 'follower') {
+        const dueAt = bench.driver.nextDeadline
+        bench.now = dueAt > 250 ? Math.max(dueAt, 1_000) : dueAt
+        bench.turn()
+      }
+      return bench.now
+    }
+    expect(campaignsAt(true)).toBe(campaignsAt(false))
+  })
+
   it('batches the proposals of a turn, and accepts those that still fit', () => {
     const bench = leaderOfThree({ uncommittedBytesMax: 100 })
     const first = bench.propose('x'.repeat(50))
