@@ -22,6 +22,11 @@ export interface WatchMachineDeps {
    * @default never, so that the machine is probed every `quietMs`
    */
   heardAt?(): MonotonicMs | undefined
+  /**
+   * Takes a function to call when `heardAt` has changed, in place of an earlier one. The watch then
+   * postpones its timer, which otherwise wakes the process every `quietMs` to read `heardAt`.
+   */
+  onHeard?(listener: () => void): void
   /** Called whenever the machine's kernel has answered a probe. */
   answered?(): void
   /** Called when the machine goes down, and when it responds again. */
@@ -50,12 +55,10 @@ export function watchMachine(
   deps: Defaulted<WatchMachineDeps>,
   init: WatchMachineInit,
 ): MachineWatch {
+  const optional = { heardAt: 'function?', onHeard: 'function?', answered: 'function?' } as const
   checkFactory(
     'watchMachine',
-    [
-      deps,
-      { targets: 'function', heardAt: 'function?', answered: 'function?', changed: 'function' },
-    ],
+    [deps, { targets: 'function', ...optional, changed: 'function' }],
     [init, { quietMs: 'number', probes: 'number', losses: 'object?', signal: 'signal' }],
   )
   if (init.losses) checkType('losses', init.losses, ['countAt'])
@@ -64,13 +67,15 @@ export function watchMachine(
   const { signal } = init
   const detector = new ProbeDetector(init)
   let wasDown = false
+  let timerAt: MonotonicMs = -Infinity
   let cancelTimer = (): void => {}
 
   const settle = (): void => {
     cancelTimer()
     if (signal.aborted) return
+    timerAt = detector.nextDeadline()
     // The tick waits for one turn of I/O, so that it knows what arrived while this process paused.
-    cancelTimer = clock.schedule(detector.nextDeadline(), () => {
+    cancelTimer = clock.schedule(timerAt, () => {
       const dueAt = clock.now()
       setImmediate(() => setImmediate(tick, dueAt))
     })
@@ -91,6 +96,13 @@ export function watchMachine(
   }
   signal.addEventListener('abort', () => cancelTimer(), { once: true })
   tick(clock.now())
+  deps.onHeard?.(() => {
+    const at = deps.heardAt?.() ?? -Infinity
+    // A stream of messages moves the timer only twice in `quietMs`.
+    if (!detector.isAtRest || at + init.quietMs / 2 < timerAt) return
+    detector.heard(at)
+    if (detector.nextDeadline() > timerAt) settle()
+  })
   return {
     setHeardElsewhere(isHeard) {
       checkType('isHeard', isHeard, 'boolean')

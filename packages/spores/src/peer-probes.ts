@@ -19,6 +19,8 @@ export type WatchMachine = (
     readonly quietMs: number
     readonly probes: number
     readonly heardAt: () => MonotonicMs | undefined
+    /** Takes a function to call when `heardAt` has changed, in place of an earlier one. */
+    readonly onHeard?: (listener: () => void) => void
     readonly signal: AbortSignal
   },
   changed: (isDown: boolean) => void,
@@ -44,6 +46,7 @@ export interface PeerProbesDeps {
 interface Watch {
   readonly ended: AbortController
   heardAt: MonotonicMs | undefined
+  listener?: () => void
 }
 
 export class PeerProbes {
@@ -102,7 +105,8 @@ export class PeerProbes {
     const watch: Watch = { ended: new AbortController(), heardAt: undefined }
     this.#watches.set(node, watch)
     const init = { quietMs: this.#quietMs, probes: MACHINE_PROBES, heardAt: () => watch.heardAt }
-    this.#deps.watchMachine(node, { ...init, signal: watch.ended.signal }, (isDown) => {
+    const onHeard = (listener: () => void): void => void (watch.listener = listener)
+    this.#deps.watchMachine(node, { ...init, onHeard, signal: watch.ended.signal }, (isDown) => {
       if (isDown) this.#lost(node)
       this.#deps.witnesses?.probed(node, isDown)
     })
@@ -121,6 +125,7 @@ export class PeerProbes {
   #heard(node: NodeId): void {
     const watch = this.#watches.get(node)
     if (watch !== undefined) watch.heardAt = this.#deps.clock.now()
+    watch?.listener?.()
     if (this.#suspects.delete(node)) this.#needless++
   }
 }

@@ -31,6 +31,8 @@ export interface NodeWatchInit extends WatchMachineInit {
    * @default never, so that the machine is probed every `quietMs`
    */
   readonly heardAt?: () => MonotonicMs | undefined
+  /** Takes a function to call when `heardAt` has changed, in place of an earlier one. */
+  readonly onHeard?: (listener: () => void) => void
   /** Called whenever the node's kernel has answered a probe. */
   readonly answered?: () => void
 }
@@ -38,7 +40,13 @@ export interface NodeWatchInit extends WatchMachineInit {
 /** Asks a node where it accepts links, and watches its machine by probing that port. */
 export function watchNode(deps: NodeWatchDeps, node: NodeId, init: NodeWatchInit): void {
   const { clock, transport, changed } = deps
-  const { signal, heardAt = () => undefined, answered = () => {}, ...times } = init
+  const {
+    signal,
+    heardAt = () => undefined,
+    onHeard = () => {},
+    answered = () => {},
+    ...times
+  } = init
   let watch = { key: '', ended: new AbortController() }
   let isDown = false
   let asked = 0
@@ -67,7 +75,7 @@ export function watchNode(deps: NodeWatchDeps, node: NodeId, init: NodeWatchInit
     endWatch(key)
     if (targets.length === 0 || signal.aborted) return
     watchMachine(
-      { clock, targets: () => targets, changed: report, heardAt, answered },
+      { clock, targets: () => targets, changed: report, heardAt, onHeard, answered },
       { ...times, signal: watch.ended.signal },
     )
   }

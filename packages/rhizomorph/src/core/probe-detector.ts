@@ -54,6 +54,11 @@ export class ProbeDetector {
     return this.#isDown
   }
 
+  /** True while the machine counts as up, and no round of probes is under way. */
+  get isAtRest(): boolean {
+    return this.#isJudging && this.#round.length === 0
+  }
+
   /** Reports that a message of the peer arrived at that time. Repeating a report is harmless. */
   heard(at: MonotonicMs): void {
     if (at <= this.#aliveAt) return

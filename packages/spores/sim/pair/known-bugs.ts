@@ -46,7 +46,7 @@ const BUGS: readonly KnownBug[] = [
   },
   {
     name: 'freeing the vote counts as not done when no answer comes',
-    seed: 3,
+    seed: 11,
     file: SEAT,
     right: 'if (isReplaced) this.vote.replaced()',
     wrong: 'if (trouble) this.vote.resume()',

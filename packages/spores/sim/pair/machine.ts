@@ -51,6 +51,7 @@ export const LOG_FILE = 'log'
 const REPLICA = {
   group: '0.00000000deadbeef',
   tickMs: 100,
+  sharesWakeUps: true,
   electionTicks: 10,
   votersMax: 5,
   replaceAfterMs: 5_000,

@@ -86,6 +86,7 @@ export class StateManager implements AsyncDisposable {
           folder: primaryFolder(paths.dataFolder),
         }),
         replacesDamagedLog: true,
+        sharesWakeUps: true,
         pollsMax: POLLS_MAX,
         votersMax: config.voters,
         replaceAfterMs: config.replaceVoterSeconds * 1_000,

@@ -226,6 +226,7 @@ describe('when a machine fails', () => {
     follower.start()
     await garden.whole()
     for (const machine of garden.machines) machine.crash()
+    await garden.run(100) // A heartbeat that is still on its way would reveal the loss.
     follower.disk.restore(backup)
     follower.marks.clear()
     follower.start()
