@@ -244,7 +244,10 @@ export class DaemonView {
         ...(rank === 'barred' && { isBarred: true }),
         ...(promotion && { promotion }),
         ...(drain !== undefined && { drain }),
-        addresses: isSelf ? [...fabric.addresses] : [...addresses],
+        // Listing the interfaces is costly, and the components that poll need no addresses.
+        get addresses() {
+          return isSelf ? [...fabric.addresses] : [...addresses]
+        },
         message: connectionInWords(state, peer, isSelf) + clockNoteOf(clockAheadMs),
       }
     })

@@ -90,6 +90,8 @@ export class RawNode {
    * has arrived but is not durable yet.
    */
   #membership: Config
+  /** The configuration in use as `status` shows it, which is called many times a second. */
+  #shown: { readonly of: Config; readonly membership: Membership } | undefined
   readonly #persisting: Persisting[] = []
   readonly #applying: { readonly index: LogIndex; readonly bytes: number }[] = []
   /** The `Ready` that awaits `advance`, without `isAsync`. */
@@ -372,6 +374,8 @@ export class RawNode {
   status(): RaftStatus {
     const raft = this.#raft
     const { transferee } = raft
+    if (this.#shown?.of !== raft.membership)
+      this.#shown = { of: raft.membership, membership: membershipOf(raft.membership) }
     const progress = new Map<RaftId, MemberProgress>()
     if (raft.isLeader()) {
       for (const [id, one] of raft.progress) {
@@ -395,7 +399,7 @@ export class RawNode {
       ...raft.hardState,
       applied: raft.log.applied,
       lastIndex: raft.log.lastIndex,
-      membership: membershipOf(raft.membership),
+      membership: this.#shown.membership,
       ...(transferee !== undefined && { transferee }),
       ...(raft.isDiskHung && { isDiskHung: true }),
       progress,

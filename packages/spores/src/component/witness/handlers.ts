@@ -83,8 +83,10 @@ export async function completeWitnesses(
 }
 
 function dueHoldersOf(context: WitnessContext, record: PlaceRecord): string[] {
-  const replicas: string[] = replicasIn(context, context.primary.status().view)
   const holders = WITNESS_LOGIN.holdersOf(record)
+  // This runs every second, and a directory has no credentials.
+  if (holders.length === 0) return []
+  const replicas: string[] = replicasIn(context, context.primary.status().view)
   const kept = holders.filter((node) => replicas.includes(node))
   const room = Math.max(0, LOGIN_HOLDERS_MAX - kept.length)
   const lacking = replicas.filter((node) => !holders.includes(node)).slice(0, room)
@@ -100,10 +102,11 @@ async function newServes(
   options: AbortOptions,
 ): Promise<Partial<Pick<PlaceRecord, 'serves'>>> {
   const { node } = context.membership
+  if (node in record.serves || place === undefined) return {}
   const { pair, view } = context.primary.status()
   // Check only once the records were found there, since an unmounted NAS directory looks local.
   const isInUse = pair?.place === id && (pair.limit?.why ?? 'served') === 'served'
-  if (node in record.serves || place === undefined || !isInUse) return {}
+  if (!isInUse) return {}
   const kept = servesOf(record, replicasIn(context, view))
   return { serves: { ...kept, [node]: await place.isServedHere(options) } }
 }
