@@ -90,8 +90,12 @@ export class Pollers {
 
   /** Removes and returns the polls that have timed out, or that begin before `oldest`. */
   takeLate(now: MonotonicMs, oldest: Revision = 0n): Due[] {
-    const late = [...this.#pollers].filter(([, { until, from }]) => now >= until || from < oldest)
-    return this.#take(late.map(([key]) => key))
+    const late: number[] = []
+    // This runs ten times a second, and an iterator would allocate for each poll.
+    this.#pollers.forEach(({ until, from }, key) => {
+      if (now >= until || from < oldest) late.push(key)
+    })
+    return late.length === 0 ? [] : this.#take(late)
   }
 
   #take(keys: Iterable<number>): Due[] {

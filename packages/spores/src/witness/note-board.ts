@@ -4,7 +4,7 @@ import { NOTE_EVERY_MS, NOTE_FRESH_MS } from '../constants.ts'
 import { nodeOf } from '../core/leader-membership.ts'
 import type { SeatReport } from '../core/pair-standing.ts'
 import { SporesWireError } from '../errors.ts'
-import { decodeNote, encodeNote, type Note } from './note-wire.ts'
+import { decodeNote, encodeNote, isSameNews, type Note } from './note-wire.ts'
 
 export interface NoteBoardDeps {
   readonly clock: Clock
@@ -19,7 +19,7 @@ export class NoteBoard {
   readonly #notes = new Map<RaftId, { readonly note: Note; readonly at: MonotonicMs }>()
   #others: readonly RaftId[] = []
   #sentAt: MonotonicMs = -Infinity
-  #sentGist: Uint8Array = new Uint8Array()
+  #sent: Note | undefined
 
   constructor(deps: NoteBoardDeps) {
     this.#deps = deps
@@ -66,11 +66,10 @@ export class NoteBoard {
   post(note: Note): void {
     if (note.places.length === 0 && note.seats.length === 0) return
     const { clock, transport } = this.#deps
-    const gist = encodeNote({ ...note, seats: note.seats.map((one) => ({ ...one, troubleMs: 0 })) })
-    const isNews = Buffer.compare(gist, this.#sentGist) !== 0
+    const isNews = this.#sent === undefined || !isSameNews(note, this.#sent)
     if (!isNews && clock.now() - this.#sentAt < NOTE_EVERY_MS) return
     this.#sentAt = clock.now()
-    this.#sentGist = gist
+    this.#sent = note
     const message = encodeNote(note)
     for (const member of this.#others) transport.send(nodeOf(member), message)
   }

@@ -3,6 +3,7 @@
  * `primary` protocol, which versions without witnesses ignore. A note grants no rights, and the
  * record in it is verified.
  */
+import { isDeepStrictEqual } from 'node:util'
 import { type ByteReader, ByteWriter, type RaftId } from '@mycelium/raft/core'
 import { MESSAGE_BYTES_MAX, WITNESSES_MAX, RECORD_BYTES_MAX } from '../constants.ts'
 import { NAME_BOUNDS } from '../core/answer-codec.ts'
@@ -49,6 +50,36 @@ export function decodeNote(message: Uint8Array): Note {
       seats: reader.list(SEATS_MAX, () => readSeat(reader)),
     }
   })
+}
+
+/** Returns true if two notes have the same encoding, apart from how long a trouble has lasted. */
+export function isSameNews(one: Note, other: Note): boolean {
+  return (
+    one.from === other.from &&
+    one.isLeaving === other.isLeaving &&
+    one.places.length === other.places.length &&
+    one.places.every((place, at) => place === other.places[at]) &&
+    one.seats.length === other.seats.length &&
+    one.seats.every((seat, at) => isSameSeat(seat, other.seats[at]))
+  )
+}
+
+function isSameSeat(one: SeatReport, other: SeatReport | undefined): boolean {
+  return (
+    one.third === other?.third &&
+    one.other === other.other &&
+    one.isSettled === other.isSettled &&
+    one.isAlone === other.isAlone &&
+    one.vote === other.vote &&
+    one.slowestMs === other.slowestMs &&
+    one.trouble?.why === other.trouble?.why &&
+    one.trouble?.error === other.trouble?.error &&
+    one.probes.asked === other.probes.asked &&
+    one.probes.answered === other.probes.answered &&
+    one.probes.written === other.probes.written &&
+    one.probes.isShared === other.probes.isShared &&
+    (one.newest === other.newest || isDeepStrictEqual(one.newest, other.newest))
+  )
 }
 
 function writeSeat(writer: ByteWriter, seat: SeatReport): void {

@@ -58,6 +58,8 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
   /** The callbacks to run after each tick. */
   readonly #waiting = new Set<() => void>()
   #search: Search | undefined
+  /** The witness voters of the latest membership, each with the other machine. */
+  #voting: { membership: RaftStatus['membership']; seats: ReadonlyMap<RaftId, RaftId> } | undefined
   #cancelTick = (): void => {}
 
   constructor(deps: WitnessVotersDeps, init: { readonly electionMs: number }) {
@@ -129,9 +131,14 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
     if (this.#ended.signal.aborted) return
     const status = this.#deps.member().status()
     const { id, membership } = status
-    const all = [...membership.voters, ...membership.votersOutgoing, ...membership.learners]
-    this.#board.address(machinesOf([...new Set(all)]).filter((one) => one !== id))
-    this.#keepSeats(new Map([...this.#offered(status), ...seatsOf(membership, id)]))
+    if (membership !== this.#voting?.membership) {
+      const all = [...membership.voters, ...membership.votersOutgoing, ...membership.learners]
+      this.#board.address(machinesOf([...new Set(all)]).filter((one) => one !== id))
+      this.#voting = { membership, seats: seatsOf(membership, id) }
+    }
+    const { seats } = this.#voting
+    const offered = this.#offered(status)
+    this.#keepSeats(offered.length === 0 ? seats : new Map([...offered, ...seats]))
     for (const seat of this.#seats.values()) seat.tick(status, this.#board.reportOf(seat.pairing))
     if (status.leader === id && status.transferee === undefined) this.#handOverIfStuck()
     this.#post()
