@@ -152,6 +152,12 @@ export interface DiskInit extends DiskContent {
    * @default false
    */
   readonly setsAsideNewer?: boolean
+  /**
+   * Returns the stored format for this host's next snapshot. Format 1 makes small writes much
+   * slower, but version 0.2.0 cannot open a copy while it has a snapshot of format 2.
+   * @default () => 2
+   */
+  readonly snapshotFormat?: () => 1 | 2
 }
 
 /**

@@ -54,7 +54,7 @@ export async function openDiskParts(
   init: DiskInit,
   stack: AsyncDisposableStack,
 ): Promise<OpenedParts> {
-  const { folder, sizeBytes } = init
+  const { folder, sizeBytes, snapshotFormat = () => 2 } = init
   if (sizeBytes > DISK_BYTES_MAX) {
     throw new RangeError(`sizeBytes must be at most ${DISK_BYTES_MAX}, got ${sizeBytes}`)
   }
@@ -66,10 +66,8 @@ export async function openDiskParts(
   const hasMarks = (await statIfThere(paths.marks)) !== undefined
   const writtenAt = await readDiskTime(init)
   // The node's data directory is locked, and a lock's thread would cost each guest 10 MiB.
-  const options = { sizeBytes, writer: WRITER, isNested: true }
-  // This process is not told whether an upgrade can still be undone, so it keeps to format 1.
-  const volume = await openSnapshotVolume(paths.volume, { ...options, snapshotFormat: () => 1 })
-  stack.use(volume)
+  const options = { sizeBytes, writer: WRITER, isNested: true, snapshotFormat }
+  const volume = stack.use(await openSnapshotVolume(paths.volume, options))
   // The added part is empty on every host, so the copies stay in sync.
   if (init.earlierSizes?.includes(volume.sizeBytes)) await volume.resize(sizeBytes)
   if (volume.sizeBytes !== sizeBytes) {

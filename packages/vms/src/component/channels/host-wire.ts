@@ -237,6 +237,8 @@ const surroundings = z.object({
   daemonPid: z.int().optional(),
   /** True if the daemon understands `ask-turn`. */
   hasQueue: z.boolean().optional(),
+  /** True if new snapshots of the VM's disk may have format 2. */
+  mayLogBlocks: z.boolean().optional(),
 })
 export type Surroundings = z.output<typeof surroundings>
 

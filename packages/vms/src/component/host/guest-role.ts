@@ -19,7 +19,7 @@ import type { NodeChannelsInit } from '@mycelium/rhizomorph'
 import { buildCloudSeed } from '../../core/cloud-seed.ts'
 import { hasOwnCpu } from '../placement/fit-hosts.ts'
 import type { MemoryComparison } from '../schemas/host-figures.ts'
-import type { FromHost, HostSetup } from '../channels/host-wire.ts'
+import type { FromHost, HostSetup, Surroundings } from '../channels/host-wire.ts'
 import type { CopyTurns } from '../turns/copy-turns.ts'
 import type { HostTurns } from '../turns/host-turns.ts'
 import type { MemoryGovernor } from './memory-governor.ts'
@@ -87,16 +87,18 @@ export function linksOf({ linkCount, linkStrategy }: HostSetup['tuning'] = {}): 
   }
 }
 
-/** Builds the QEMU machine configuration from the daemon's setup message. */
+/** Builds the QEMU machine configuration from the daemon's setup and its latest surroundings. */
 export async function machineOf(
   setup: HostSetup,
   leaseSocket: string,
+  latest: () => Pick<Surroundings, 'mayLogBlocks'>,
 ): Promise<EndophyteHostDeps['machine']> {
   const { accelerator, cpus, memoryMebibytes, mac, disk } = setup
   const { kernelPath, initrdPath, kernelArguments, systemDiskPath, scratch } = setup
   const { firmware, diskBus, cdromPath } = setup
   const qemu = await probeQemu(setup.hardware)
   const hardware = await hardwareOf(setup, qemu)
+  const snapshotFormat = (): 1 | 2 => (latest().mayLogBlocks ? 2 : 1)
   return {
     qemu,
     accelerator,
@@ -111,7 +113,7 @@ export async function machineOf(
     // Memory that was given back might not get them again.
     ...(setup.tuning?.hugePages && { deviceArguments: ['-mem-prealloc'], reportsFreePages: false }),
     ...(mac !== undefined && { networkCard: networkCardOf(mac, setup) }),
-    ...(disk && { disk: { ...disk, setsAsideNewer: true } }),
+    ...(disk && { disk: { ...disk, setsAsideNewer: true, snapshotFormat } }),
     localDisks: [
       ...(systemDiskPath ? [await systemDiskOf(systemDiskPath)] : []),
       ...(cdromPath ? [{ path: cdromPath, isCdrom: true }] : []),

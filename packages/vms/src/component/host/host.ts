@@ -308,7 +308,7 @@ class HostProcess implements AsyncDisposable {
     const { clock, near } = this.#deps
     const latest = (): Surroundings => this.#surroundings ?? surroundings
     const { leaseRelease, ...network } = await this.#network.open(setup, latest)
-    const machine = await machineOf(setup, near.socketPath('release' as NodeId))
+    const machine = await machineOf(setup, near.socketPath('release' as NodeId), latest)
     const deps = { ...network, clock, machine }
     this.#surround(latest())
     if (this.#ended.signal.aborted) return undefined

@@ -5,6 +5,7 @@ import { NodeVersions } from '../../core/node-versions.ts'
 import { isElastic, leastGrant } from '../../core/vm-memory.ts'
 import type { VmDefinition } from '../definition.ts'
 import type { Surroundings } from '../channels/host-wire.ts'
+import { mayLogBlocks } from '../placement/new-formats.ts'
 import type { VmManagerDeps } from './context.ts'
 import type { KnownNodes } from './known-nodes.ts'
 
@@ -31,7 +32,12 @@ export class SurroundingsSurvey {
       announced: mesh?.voters() ?? [],
       authorities: this.#nodes.authorities,
     })
-    const common = { ...links.hosts, members: [...links.standings], keepers: [...keepers] }
+    const common = {
+      ...links.hosts,
+      members: [...links.standings],
+      keepers: [...keepers],
+      mayLogBlocks: mayLogBlocks(this.#deps),
+    }
     const rendezvous = [...(links.rendezvous ?? [])]
     const isConnected = (node: NodeId) => node !== membership.node && isReachable(this.#deps, node)
     return ({ hosts, gateways, maxDelayMs, ...vm }) => ({

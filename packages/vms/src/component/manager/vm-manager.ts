@@ -47,6 +47,7 @@ import { MergedChannels } from '../channels/merged-channels.ts'
 import {
   mayHaveColdCeilings,
   mayHaveNewDevices,
+  mayLogBlocks,
   planLanMac,
   withNewDevices,
 } from '../placement/new-formats.ts'
@@ -120,7 +121,9 @@ export class VmManager implements AsyncDisposable {
     )
     this.images = deps.images
     this.loads = new LoadSurvey({ ...deps, transport: deps.hostingTransport })
-    this.idleDisks = this.#ends.use(new IdleDisks(clock, diskFolderOf(paths.dataFolder)))
+    this.idleDisks = this.#ends.use(
+      new IdleDisks(clock, diskFolderOf(paths.dataFolder), () => mayLogBlocks(deps)),
+    )
     this.leases = new VmLeases(deps, this.#stopped.signal)
     this.survey = this.#ends.use(
       new HostSurvey({

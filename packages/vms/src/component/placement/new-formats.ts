@@ -62,6 +62,11 @@ export function mayHaveColdCeilings(deps: Parameters<typeof mayWriteFormat>[0]):
   return mayWriteFormat(deps, 'vm-cold-ceiling', 1)
 }
 
+/** Returns true if the snapshots of a VM's disk may have format 2, which logs single blocks. */
+export function mayLogBlocks(deps: Parameters<typeof mayWriteFormat>[0]): boolean {
+  return mayWriteFormat(deps, 'snapshot-catalog', 2)
+}
+
 /** Gives a VM that is about to boot the newest devices and a ceiling, if it may have them. */
 export function withNewDevices(deps: DeviceDeps, vm: VmDefinition): VmDefinition {
   if (vm.hardware === undefined || !mayHaveNewDevices(deps, vm)) return vm

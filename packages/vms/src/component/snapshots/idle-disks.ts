@@ -23,12 +23,14 @@ interface Opened {
 export class IdleDisks implements AsyncDisposable {
   readonly #clock: Clock
   readonly #diskFolder: string
+  readonly #snapshotFormat: () => 1 | 2
   /** By VM id. */
   readonly #opened = new Map<string, Opened>()
 
-  constructor(clock: Clock, diskFolder: string) {
+  constructor(clock: Clock, diskFolder: string, mayLogBlocks: () => boolean) {
     this.#clock = clock
     this.#diskFolder = diskFolder
+    this.#snapshotFormat = () => (mayLogBlocks() ? 2 : 1)
   }
 
   /** Returns true while a host process could not open the disk, and frees it for a started VM. */
@@ -46,8 +48,9 @@ export class IdleDisks implements AsyncDisposable {
     work: (disk: IdleDisk | undefined) => Promise<Result>,
     { isErased = false } = {},
   ): Promise<Result> {
-    const init = diskOf(vm, this.#diskFolder)
-    if (init === undefined || !vm.isStopped) throw new NotReadyError(`${vm.name} is starting here`)
+    const place = diskOf(vm, this.#diskFolder)
+    if (place === undefined || !vm.isStopped) throw new NotReadyError(`${vm.name} is starting here`)
+    const init = { ...place, snapshotFormat: this.#snapshotFormat }
     if (isErased) await this.close(vm)
     while (this.#opened.get(vm.id)?.closing) await this.#opened.get(vm.id)?.closing
     const opened: Opened = this.#opened.get(vm.id) ?? {

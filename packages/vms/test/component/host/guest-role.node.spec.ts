@@ -17,10 +17,10 @@ test('a scratch disk keeps what a guest wrote to it on this host before', async 
   const volume = { bytes: 8_192, isEncrypted: false, stage: 'written' } as const
   const { hardware: _, ...vm } = someVm({ survive: 'restart', volume })
   const setup = setupOf(vm, image, { ...host, diskFolder })
-  const [scratch] = (await machineOf(setup, '/socket')).localDisks as LocalDisk[]
+  const [scratch] = (await machineOf(setup, '/socket', () => ({}))).localDisks as LocalDisk[]
   expect(scratch?.isWritable).toBe(true)
   await writeFile(scratch!.path, 'kept')
-  await machineOf(setup, '/socket')
+  await machineOf(setup, '/socket', () => ({}))
   expect(await readFile(scratch!.path, 'latin1')).toBe('kept'.padEnd(volume.bytes, '\0'))
 })
 
@@ -31,7 +31,7 @@ test.each(['virtio', 'sata'] as const)(
     const fields = { network, diskBus, cloudInit: '#!/bin/sh', isIsolated: true }
     const { hardware: _, ...vm } = someVm({ firmware: 'bios', ...fields })
     const setup = setupOf(vm, image, { ...host, diskFolder: '/' })
-    const { localDisks, networkCard } = await machineOf(setup, '/socket')
+    const { localDisks, networkCard } = await machineOf(setup, '/socket', () => ({}))
     const [{ content, isCdrom }] = localDisks as [MemoryDisk]
     expect(Buffer.from(content).toString()).toMatch(/"instance-id":"db-52540a4d0009".*#!\/bin\/sh/s)
     expect(isCdrom).toBe(diskBus === 'sata')

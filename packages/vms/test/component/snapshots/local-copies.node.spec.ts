@@ -13,7 +13,7 @@ const vm = someVm({ isStopped: true, isFilling: true, disk: { bytes: 2 ** 20 } }
 
 /** Returns the way to the copy of the disk, as a daemon that has just started serves it. */
 function startDaemon(folder: string) {
-  const idleDisks = new IdleDisks(createSystemClock(), folder)
+  const idleDisks = new IdleDisks(createSystemClock(), folder, () => true)
   onTestFinished(() => idleDisks[Symbol.asyncDispose]())
   const vms = {
     idleDisks,
