@@ -1,7 +1,8 @@
 /**
  * Benchmarks volumes over NBD against Ceph and qemu-nbd, in turn, all on the disk of `TMPDIR`. CPU
  * time is that of the servers; Ceph's client in fio is not counted. With `STORAGE_ENGINE=ceph`,
- * only the engine `ceph` is measured.
+ * only the engine `ceph` is measured. With `STORAGE_ONLY=snapshots`, only the loads with a snapshot
+ * are, which need no Ceph.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -29,6 +30,7 @@ import { startQemuNbd } from './storage/qemu-nbd.ts'
 const SAMPLES = 5
 const RATE = 'per s'
 const COST = 'µs of CPU time'
+const IS_ONLY_SNAPSHOTS = process.env['STORAGE_ONLY'] === 'snapshots'
 
 type Sample = Record<typeof RATE | typeof COST, number>
 type Side = readonly [Contender, Load]
@@ -38,7 +40,21 @@ interface Row {
   readonly unit: keyof Sample
 }
 
+/** Compares a volume that has a snapshot with `plain`, which has none. */
+async function startSnapshotRows(site: Site, plain: Contender): Promise<Row[]> {
+  const snapshotted = await startEngines(site, { copies: 3 })
+  return [small('write', 16), large('write')].flatMap((load) =>
+    [withSavedChunks(load), afterSnapshot(load)].map((held): Row => ({
+      ours: [snapshotted, held],
+      peer: [plain, load],
+      unit: RATE,
+    })),
+  )
+}
+
 async function startRows(site: () => Site): Promise<Row[]> {
+  if (IS_ONLY_SNAPSHOTS)
+    return await startSnapshotRows(site(), await startEngines(site(), { copies: 3 }))
   const [write, read] = [small('write', 16), small('read', 16)]
   const alone = [write, read, large('write'), large('read')]
   const beside = (ours: Contender, peer: Contender, loads: readonly Load[]): Row[] =>
@@ -52,7 +68,6 @@ async function startRows(site: () => Site): Promise<Row[]> {
   const three = await startEngines(site(), { copies: 3 })
   const encrypted = await startEngines(site(), { copies: 3, isEncrypted: true })
   const fallback = await startEngines(site(), { copies: 3, dataPath: 'typescript' })
-  const snapshotted = await startEngines(site(), { copies: 3 })
   return [
     ...ofCeph,
     ...beside(three, ceph, [small('write', 1), write, small('write', 64), read, durable]),
@@ -65,13 +80,7 @@ async function startRows(site: () => Site): Promise<Row[]> {
     ...beside(three, one, [durable]),
     ...beside(encrypted, three, [write]),
     ...beside(fallback, three, [write]),
-    ...[write, large('write')].flatMap((load) =>
-      [withSavedChunks(load), afterSnapshot(load)].map((held): Row => ({
-        ours: [snapshotted, held],
-        peer: [three, load],
-        unit: RATE,
-      })),
-    ),
+    ...(await startSnapshotRows(site(), three)),
   ]
 }
 
@@ -111,7 +120,7 @@ async function measure(rows: readonly Row[], folder: string): Promise<object[]> 
 }
 
 export async function bench(): Promise<readonly object[]> {
-  const lack = missingTools(['fio'], 'fio') ?? whyNoLocalCeph()
+  const lack = missingTools(['fio'], 'fio') ?? (IS_ONLY_SNAPSHOTS ? undefined : whyNoLocalCeph())
   if (lack !== undefined) throw new Error(lack)
   const root = mkdtempSync(join(tmpdir(), 'storage-bench-'))
   await using stack = new AsyncDisposableStack()
