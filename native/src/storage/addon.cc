@@ -81,6 +81,26 @@ void Grant(Loop& loop, Info info) {
               SpanOf<uint32_t>(info[3]));
 }
 
+Value TakeOld(Loop& loop, Info info) {
+  const Napi::Env env = info.Env();
+  const auto old = Named<BorrowedImage>(loop, info[0])->TakeOld();
+  if (old.empty()) return env.Undefined();
+  const auto bytes = Napi::Buffer<uint8_t>::New(env, old.size() * kBlockBytes);
+  uint8_t* to = bytes.Data();
+  for (const auto& one : old) to = std::copy_n(one.bytes.data(), kBlockBytes, to);
+  Napi::Object taken = Napi::Object::New(env);
+  taken.Set("blocks", ArrayOf(env, old, [](const auto& one) { return one.block; }));
+  taken.Set("bytes", bytes);
+  return taken;
+}
+
+void GrantSaves(Loop& loop, Info info) {
+  const auto loan = Named<BorrowedImage>(loop, info[0]);
+  for (const uint32_t block : SpanOf<uint32_t>(info[1])) {
+    loan->Grant(block * BorrowedImage::kWants + BorrowedImage::kSave, {});
+  }
+}
+
 bool EndLoan(Loop& loop, Info info) {
   const auto loan = Named<BorrowedImage>(loop, info[0]);
   loan->Close();
@@ -210,6 +230,8 @@ class LoopObject : public Napi::ObjectWrap<LoopObject> {
                         Method<AddLoan>("addLoan"),
                         Method<TakeWants>("takeWants"),
                         Method<Grant>("grant"),
+                        Method<TakeOld>("takeOld"),
+                        Method<GrantSaves>("grantSaves"),
                         Method<EndLoan>("endLoan"),
                         Method<HasFlushFailed>("hasFlushFailed"),
                         Method<SumsOf>("sumsOf"),

@@ -15,6 +15,9 @@ constexpr uint64_t kPageBytes = kPageBlocks * kBlockBytes;
 constexpr size_t kRunningMax = 64;
 // The length from which a run of writes is sent to the disk. Shorter runs take more CPU time.
 constexpr uint64_t kWriteBackBytes = 2 << 20;
+// CHUNK_BYTES of packages/volume. For a shorter write, the old blocks are read here, because a read
+// in Node's thread pool costs more than the write itself. JavaScript copies whole chunks.
+constexpr uint32_t kChunkBytes = 64 << 10;
 
 }  // namespace
 
@@ -28,6 +31,11 @@ void BorrowedImage::Ask(Order order) {
   if (!is_flush) IsGranted(order);  // ask early, so that queued writes share one mark update
   waiting_.push_back({std::move(order), ++last_});
   Wake();
+}
+
+std::vector<BorrowedImage::OldBlock> BorrowedImage::TakeOld() {
+  is_saving_ = !old_.empty();
+  return std::exchange(old_, {});
 }
 
 void BorrowedImage::Grant(uint32_t want, std::span<const uint32_t> sums,
@@ -66,6 +74,10 @@ bool BorrowedImage::IsGranted(const Order& order) {
       const auto [want, is_new] = asked_.try_emplace(static_cast<uint32_t>(at * kWants + kind));
       is_granted &= want->second;
       if (!is_new) continue;
+      if (kind == kSave && order.length < kChunkBytes) {
+        unread_.push_back(static_cast<uint32_t>(at));
+        continue;
+      }
       wants_.push_back(want->first);
       Tell();
     }
@@ -107,7 +119,21 @@ void BorrowedImage::Run() {
     running_.splice(running_.end(), waiting_, job);
     Start(job);
   }
+  for (; !unread_.empty() && running_.size() < kRunningMax; unread_.pop_front()) {
+    ReadOld(unread_.front());
+  }
   Flush();
+}
+
+// Reads an unsaved block, which no write can change meanwhile.
+void BorrowedImage::ReadOld(uint32_t block) {
+  const auto done = [this, block](bool is_done, const Bytes& bytes) {
+    if (!is_done) return;
+    old_.push_back({block, bytes});
+    if (!is_saving_) Tell();
+  };
+  const Order read{Order::kRead, 0, uint64_t{block} * kBlockBytes, kBlockBytes, {}, done};
+  Start(running_.insert(running_.end(), Job{read, 0}));
 }
 
 void BorrowedImage::Start(std::list<Job>::iterator job) {

@@ -23,6 +23,11 @@ class BorrowedImage : public Actor, public Replica {
   // The kinds of grants. A grant is requested as (page, mark or block) * `kWants` + kind.
   enum Want : uint32_t { kToRead, kToWrite, kMark, kSave, kWants };
   using Page = std::array<uint32_t, kPageBlocks>;
+  // A block that needs `kSave`, and its verified content.
+  struct OldBlock {
+    uint32_t block;
+    Bytes bytes;
+  };
 
   BorrowedImage(Loop& loop, UniqueFd image, uint64_t size_bytes, std::string copy);
 
@@ -32,6 +37,9 @@ class BorrowedImage : public Actor, public Replica {
   void Ask(Order order) override;
   // Returns the newly needed grants. JavaScript is notified of them, and when it `is_over`.
   std::vector<uint32_t> TakeWants() { return std::exchange(wants_, {}); }
+  // Returns the blocks that small writes need saved, which `TakeWants` leaves out. After it has
+  // returned some, JavaScript must call it again, because it is not notified of the next ones.
+  std::vector<OldBlock> TakeOld();
   // Grants a request. `sums` are the page's checksums, and are empty for a mark or a block.
   // `unsaved` are the blocks of a page to write, for each of which `kSave` must be granted too.
   void Grant(uint32_t want, std::span<const uint32_t> sums, std::span<const uint32_t> unsaved = {});
@@ -54,6 +62,7 @@ class BorrowedImage : public Actor, public Replica {
   bool IsGranted(const Order& order);
   bool IsUnsaved(uint64_t block) const;
   bool MustWait(const Order& order) const;
+  void ReadOld(uint32_t block);
   void Start(std::list<Job>::iterator job);
   bool Settle(const Job& job, int result);
   void WriteBack(const Job& job);
@@ -68,6 +77,10 @@ class BorrowedImage : public Actor, public Replica {
   // The blocks of each page whose old data a snapshot still needs.
   std::unordered_map<uint64_t, std::bitset<kPageBlocks>> unsaved_;
   std::vector<uint32_t> wants_;
+  // The blocks for `TakeOld`: those whose read has not started, and those that have been read.
+  std::deque<uint32_t> unread_;
+  std::vector<OldBlock> old_;
+  bool is_saving_ = false;
   std::list<Job> waiting_;
   std::list<Job> running_;
   // The flushes whose preceding requests have all been started.

@@ -41,25 +41,58 @@ TEST("borrowed image: nothing is written before both marks, and a flush waits fo
   }
 }
 
+constexpr uint32_t SaveOf(uint32_t block) {
+  return block * BorrowedImage::kWants + BorrowedImage::kSave;
+}
+
+// Grants the writes to the first page, except for blocks 1 to 3.
+void GrantUnsaved(BorrowedImage& loan, const BorrowedImage::Page& sums = {}) {
+  loan.TakeWants();
+  loan.Grant(BorrowedImage::kMark, {});
+  loan.Grant(BorrowedImage::kToWrite, sums, std::vector<uint32_t>{1, 2, 3});
+}
+
 TEST("borrowed image: a block that a snapshot needs is not written before it is saved") {
   Rig rig;
   const auto loan = rig.Add<BorrowedImage>(NewImage(), kSizeBytes, "copy");
   const auto free = Ask(*loan, Order::kWrite, 0, rig.Filled(kBlockBytes, 1));
   const auto first = Ask(*loan, Order::kWrite, kBlockBytes, rig.Filled(kBlockBytes, 1));
   const auto second = Ask(*loan, Order::kWrite, 3 * kBlockBytes, rig.Filled(kBlockBytes, 1));
-  loan->TakeWants();
-  loan->Grant(BorrowedImage::kMark, {});
-  loan->Grant(BorrowedImage::kToWrite, BorrowedImage::Page{}, std::vector<uint32_t>{1, 2, 3});
-  const std::vector<uint32_t> saves{BorrowedImage::kWants + BorrowedImage::kSave,
-                                    3 * BorrowedImage::kWants + BorrowedImage::kSave};
-  CHECK_EQ(loan->TakeWants(), saves);
-  CHECK(IsDone(rig, free));
-  loan->Grant(saves[0], {});
+  GrantUnsaved(*loan);
+  std::set<uint32_t> blocks;
+  rig.Until([&] {
+    for (const auto& old : loan->TakeOld()) {
+      CHECK(IsZeroBlock(old.bytes.data()) && blocks.insert(old.block).second);
+    }
+    return blocks.size() == 2;
+  });
+  CHECK((blocks == std::set<uint32_t>{1, 3}) && loan->TakeWants().empty());
+  CHECK(IsDone(rig, free) && !first->is_done.has_value());
+  loan->Grant(SaveOf(1), {});
   CHECK(IsDone(rig, first));
   Ask(*loan, Order::kWrite, kBlockBytes, rig.Filled(kBlockBytes, 2));
-  CHECK(loan->TakeWants().empty());
+  rig.Settle();
+  CHECK(loan->TakeOld().empty());
   loan->Close();
   CHECK(!IsDone(rig, second));
+}
+
+TEST("borrowed image: the old blocks of a large write are left to JavaScript") {
+  Rig rig;
+  const auto loan = rig.Add<BorrowedImage>(NewImage(), kSizeBytes, "copy");
+  const auto write = Ask(*loan, Order::kWrite, 0, rig.Filled(16 * kBlockBytes, 1));
+  GrantUnsaved(*loan);
+  CHECK_EQ(loan->TakeWants(), (std::vector<uint32_t>{SaveOf(1), SaveOf(2), SaveOf(3)}));
+  for (const uint32_t block : {1, 2, 3}) loan->Grant(SaveOf(block), {});
+  CHECK(IsDone(rig, write) && loan->TakeOld().empty());
+}
+
+TEST("borrowed image: a damaged block is not handed over as old content") {
+  Rig rig;
+  const auto loan = rig.Add<BorrowedImage>(NewImage(), kSizeBytes, "copy");
+  const auto write = Ask(*loan, Order::kWrite, kBlockBytes, rig.Filled(kBlockBytes, 1));
+  GrantUnsaved(*loan, {0, 12345});
+  CHECK(!IsDone(rig, write) && loan->TakeOld().empty());
 }
 
 TEST("borrowed image: orders that overlap take effect in turn, and a flush comes after them") {

@@ -205,6 +205,29 @@ describe.skipIf(noRing)(`the native data path ${noRing}`, () => {
       )
     }
   })
+
+  test('saves more small writes than one batch holds, and one that repairs a block', async () => {
+    await using network = await Network.of([B])
+    await network.start(A, { slowMs: 600_000 })
+    const engine = network.engine(A)
+    await engine.create(ID, { sizeBytes }, [A, B])
+    await using guest = await Guest.on(network, A)
+    await guest.natively(() => guest.write(0, before))
+    const taken = await guest.attachment.volume.takeSnapshot('first')
+    await guest.natively()
+    const count = engine.nativeRequests
+    const write = (at: number) => guest.write(at, after.subarray(at, at + 4 * 4096))
+    const offsets = Array.from({ length: 63 }, (_, index) => (((index + 1) * 5) % 64) * 4 * 4096)
+    await Promise.all(offsets.map(write))
+    expect(engine.nativeRequests - count).toBe(offsets.length)
+    await network.spoil(B, 0)
+    await write(0)
+    expect(await guest.holds(0, after)).toBe(true)
+    await using snapshot = await engine.snapshots.open(ID, taken, { on: [A] })
+    expect(await holds(snapshot, 0, before)).toBe(true)
+    await using damaged = await engine.snapshots.open(ID, taken, { on: [B] })
+    expect(await holds(damaged, CHUNK, before.subarray(CHUNK))).toBe(true)
+  })
 })
 
 test('a scrub repairs a snapshot from another replica, and names one that is lost', async () => {

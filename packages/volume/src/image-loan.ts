@@ -2,6 +2,12 @@ import type { FileHandle } from 'node:fs/promises'
 import { REGIONS_MAX } from './constants.ts'
 import type { Region, SumStore } from './sum-store.ts'
 
+/** The numbers of some blocks, and their content in the same order. */
+export interface OldBlocks {
+  readonly blocks: readonly number[]
+  readonly bytes: Uint8Array
+}
+
 /**
  * The file `image`, lent to native code. Do not use or close the volume until `end`. Its snapshots
  * may be read, compared and removed meanwhile.
@@ -27,6 +33,11 @@ export interface ImageLoan {
   unsavedBlocksIn(region: number): Promise<readonly number[]>
   /** Like `save`, for adjacent blocks. Concurrent calls share a flush. */
   saveBlocks(first: number, count: number): Promise<void>
+  /**
+   * Like `saveBlocks`, for any blocks that the borrower has read and verified with their checksums.
+   * They share one flush, and are not read again. `bytes` must not change until it has settled.
+   */
+  saveOld(old: OldBlocks): Promise<void>
   /**
    * Ends the loan. Call it once, with no I/O in flight. After a failed flush, all later ones fail.
    */
@@ -54,6 +65,7 @@ export function createImageLoan(file: FileHandle, store: SumStore, fail: () => v
     save: async () => {},
     unsavedBlocksIn: async () => [],
     saveBlocks: async () => {},
+    saveOld: async () => {},
     end: async ({ hasFlushFailed }) => {
       if (hasFlushFailed) fail()
       for (const region of written) store.endWrite(region)

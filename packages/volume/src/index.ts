@@ -15,7 +15,7 @@ export {
 } from './errors.ts'
 export type { VolumeWriter } from './file-volume.ts'
 export { findDamage } from './find-damage.ts'
-export type { ImageLoan, ImageLoan as BorrowedImage } from './image-loan.ts'
+export type { ImageLoan, ImageLoan as BorrowedImage, OldBlocks } from './image-loan.ts'
 export { isImageTruncated, lendImage, openFileVolume } from './open-file-volume.ts'
 export type { FileVolumeOptions } from './open-file-volume.ts'
 export { openSnapshotVolume } from './snapshots/open-snapshot-volume.ts'

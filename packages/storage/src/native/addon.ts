@@ -1,4 +1,5 @@
 /** The types of the native addon. */
+import type { OldBlocks } from '@mycelium/volume'
 import type { Account } from '../core/delegation.ts'
 
 /** The terms of a delegation, as the native thread takes them. */
@@ -54,6 +55,13 @@ export interface NativeLoop {
   addLoan(name: number, fd: number, sizeBytes: number, copy: string): void
   takeWants(loan: number): number[]
   grant(loan: number, want: number, sums: Uint32Array, unsaved: Uint32Array): void
+  /**
+   * Returns the old blocks that small writes wait for, which `takeWants` leaves out. The loan
+   * notifies of further ones only after this has returned undefined.
+   */
+  takeOld(loan: number): OldBlocks | undefined
+  /** Reports that these blocks are saved. */
+  grantSaves(loan: number, blocks: Uint32Array): void
   /**
    * Ends a loan.
    * @returns whether the kernel is done with the image; if not, it notifies later

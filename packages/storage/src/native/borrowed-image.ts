@@ -29,6 +29,7 @@ export class BorrowedImage {
   readonly #granting = new Set<Promise<unknown>>()
   readonly #written = new Map<number, Uint32Array>()
   readonly #marked: number[] = []
+  #isSaving = false
   #onTold = (): void => this.#grantWanted()
 
   constructor(thread: NativeThread, init: LoanInit) {
@@ -59,14 +60,29 @@ export class BorrowedImage {
   }
 
   #grantWanted(): void {
+    for (const wants of groupSaves(this.#thread.loop.takeWants(this.#init.loan)))
+      this.#track(this.#grant(wants))
+    if (!this.#isSaving) this.#track(this.#saveOld())
+  }
+
+  #track(grant: Promise<void>): void {
     const { loop } = this.#thread
-    for (const wants of groupSaves(loop.takeWants(this.#init.loan))) {
-      const granting: Promise<unknown> = this.#grant(wants)
-        // The owner resends the request to the core, which hits the same error and handles it.
-        .catch(() => loop.endLoan(this.#init.loan))
-        .finally(() => this.#granting.delete(granting))
-      this.#granting.add(granting)
+    const granting: Promise<unknown> = grant
+      // The owner resends the request to the core, which hits the same error and handles it.
+      .catch(() => loop.endLoan(this.#init.loan))
+      .finally(() => this.#granting.delete(granting))
+    this.#granting.add(granting)
+  }
+
+  /** Saves the blocks of small writes in batches. Those that are read during one form the next. */
+  async #saveOld(): Promise<void> {
+    const { loan, image } = this.#init
+    this.#isSaving = true
+    for (let old; (old = this.#thread.loop.takeOld(loan));) {
+      await image.saveOld(old)
+      this.#thread.loop.grantSaves(loan, new Uint32Array(old.blocks))
     }
+    this.#isSaving = false
   }
 
   async #grant(wants: Wants): Promise<void> {

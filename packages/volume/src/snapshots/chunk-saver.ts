@@ -1,6 +1,7 @@
 import { type BlockVolume, VolumeCorruptError } from '@mycelium/interface'
 import { BLOCK_BYTES, CHUNK_BYTES, SAVED_CHUNKS_MAX } from '../constants.ts'
-import { RangeQueue } from '../range-queue.ts'
+import type { OldBlocks } from '../image-loan.ts'
+import type { ReadBlocks } from './block-log.ts'
 import { chunkOf, type ChunkPart, maskOf, runsOf } from './block-mask.ts'
 import type { Layer } from './layer.ts'
 import type { LayerChain, Link } from './layer-chain.ts'
@@ -13,12 +14,15 @@ import { extentsIn, readLayers, savedMaskOf } from './read-layers.ts'
  */
 const SEQUENTIAL_BYTES = 3 * BLOCK_BYTES
 
+/** The old content of blocks that need not be read, by their offsets. */
+type KnownBlocks = ReadonlyMap<number, Uint8Array>
+
 /** Saves the old content of a volume's blocks in its newest snapshot, before they are changed. */
 export class ChunkSaver {
   readonly #live: BlockVolume
   readonly #chain: LayerChain
-  /** Makes a second writer of a chunk wait until the first has saved its blocks. */
-  readonly #saving = new RangeQueue()
+  /** The last save of each chunk that has one under way. A further one waits for it. */
+  readonly #saving = new Map<number, Promise<void>>()
 
   constructor(live: BlockVolume, chain: LayerChain) {
     this.#live = live
@@ -27,15 +31,38 @@ export class ChunkSaver {
 
   /** Resolves when a range may be written. */
   async beforeWrite(offset: number, length: number): Promise<void> {
+    await this.#saveInNewest(await this.#partsToSave(offset, length))
+  }
+
+  /** Resolves when these blocks may be written. Their content is taken from `bytes`. */
+  async beforeWrites({ blocks, bytes }: OldBlocks): Promise<void> {
+    const masks = new Map<number, number>()
+    const known = new Map<number, Uint8Array>()
+    for (const [index, block] of blocks.entries()) {
+      known.set(block * BLOCK_BYTES, bytes.subarray(index * BLOCK_BYTES, (index + 1) * BLOCK_BYTES))
+      for (const { chunk, mask } of await this.#partsToSave(block * BLOCK_BYTES, BLOCK_BYTES))
+        masks.set(chunk, mask | (masks.get(chunk) ?? 0))
+    }
+    await this.#saveInNewest(
+      Array.from(masks, ([chunk, mask]) => ({ chunk, mask })),
+      known,
+    )
+  }
+
+  async #saveInNewest(parts: ChunkPart[], known?: KnownBlocks): Promise<void> {
     const newest = this.#newest
+    while (newest && parts.length > 0)
+      await this.saveIn(newest, parts.splice(0, SAVED_CHUNKS_MAX), known)
+  }
+
+  async #partsToSave(offset: number, length: number): Promise<ChunkPart[]> {
     const unsaved = await this.unsavedIn(offset, length)
     const last = unsaved.at(-1)
-    if (newest === undefined || last === undefined) return
-    if (await this.#isSequential(offset)) {
+    if (last !== undefined && (await this.#isSequential(offset))) {
       const mask = maskOf(last.chunk, { offset, length: length + CHUNK_BYTES })
       unsaved[unsaved.length - 1] = { chunk: last.chunk, mask }
     }
-    while (unsaved.length > 0) await this.saveIn(newest, unsaved.splice(0, SAVED_CHUNKS_MAX))
+    return unsaved
   }
 
   async #isSequential(offset: number): Promise<boolean> {
@@ -78,12 +105,24 @@ export class ChunkSaver {
       if (extent.kind === 'data') await this.beforeWrite(extent.offset, extent.length)
   }
 
-  /** Makes a snapshot's layer hold these blocks of it. The parts are in ascending order. */
-  async saveIn({ number, layer }: Link, parts: readonly ChunkPart[]): Promise<void> {
+  /** Makes a snapshot's layer hold these blocks of it. No two parts are of the same chunk. */
+  async saveIn(
+    { number, layer }: Link,
+    parts: readonly ChunkPart[],
+    known?: KnownBlocks,
+  ): Promise<void> {
     const later = this.#chain.layersFrom(number + 1)
-    await this.#saving.run([parts[0]?.chunk ?? 0, (parts.at(-1)?.chunk ?? 0) + 1], true, () =>
-      layer.save(parts, (offset, target) => this.#read(later, offset, target)),
-    )
+    const read: ReadBlocks = async (offset, target) =>
+      (known && copyKnown(known, offset, target)) || (await this.#read(later, offset, target))
+    const earlier = parts.flatMap(({ chunk }) => this.#saving.get(chunk) ?? [])
+    const saving = Promise.allSettled(earlier).then(() => layer.save(parts, read))
+    for (const { chunk } of parts) this.#saving.set(chunk, saving)
+    try {
+      await saving
+    } finally {
+      for (const { chunk } of parts)
+        if (this.#saving.get(chunk) === saving) this.#saving.delete(chunk)
+    }
   }
 
   async #read(layers: readonly Layer[], offset: number, target: Uint8Array): Promise<boolean> {
@@ -98,4 +137,14 @@ export class ChunkSaver {
       throw error
     }
   }
+}
+
+/** Fills `target` from known blocks. Returns false if one is missing. */
+function copyKnown(known: KnownBlocks, offset: number, target: Uint8Array): boolean {
+  for (let at = 0; at < target.length; at += BLOCK_BYTES) {
+    const block = known.get(offset + at)
+    if (block === undefined) return false
+    target.set(block, at)
+  }
+  return true
 }

@@ -232,6 +232,7 @@ export class LayeredVolume implements SnapshotVolume {
           shared(() => saver.unsavedBlocksIn(region * REGION_BYTES, REGION_BYTES)),
         saveBlocks: (first, count) =>
           shared(() => saver.beforeWrite(first * BLOCK_BYTES, count * BLOCK_BYTES)),
+        saveOld: (old) => shared(() => saver.beforeWrites(old)),
       }
     )
   }

@@ -30,7 +30,8 @@ const writeEach = ({ volume }: Machine, chunks: readonly number[]): Promise<unkn
   Promise.all(chunks.map((chunk) => volume.write(chunk * CHUNK_BYTES, NEW)))
 
 function countFlushes({ opened }: Machine): () => number {
-  const spies = ['1.blocks', '1.chunks', '1.table'].map((one) => vi.spyOn(opened.get(one)!, 'sync'))
+  const files = ['1.blocks', '1.chunks', '1.table'].flatMap((name) => opened.get(name) ?? [])
+  const spies = files.map((file) => vi.spyOn(file, 'sync'))
   return () => spies.reduce((sum, spy) => sum + spy.mock.calls.length, 0)
 }
 
@@ -42,6 +43,22 @@ it('saves only the blocks of concurrent small writes, with one flush', async () 
   await writeEach(machine, [0, 1, 2, 3, 4, 5, 6, 7])
   expect(flushes()).toBe(1)
   expect(reads.mock.calls.map(([target]) => target.length)).toEqual(Array(8).fill(BLOCK_BYTES))
+  expect(await isExact(machine)).toBe(true)
+})
+
+it.each([1, 2] as const)('saves blocks that a borrower has read, in format %i', async (format) => {
+  const machine = await withSnapshot(format)
+  const loan = await machine.lend()
+  const flushes = countFlushes(machine)
+  const reads = vi.spyOn(machine.live.image, 'read')
+  const blocks = [40, 3, 41, 100, 45]
+  const parts = blocks.map((block) => OLD.subarray(block * BLOCK_BYTES, (block + 1) * BLOCK_BYTES))
+  await loan.saveOld({ blocks, bytes: Buffer.concat(parts) })
+  // Format 1 reads and saves the three chunks.
+  expect([flushes(), reads.mock.calls.length]).toEqual(format === 2 ? [1, 0] : [2, 3])
+  for (const block of blocks) await machine.live.volume.write(block * BLOCK_BYTES, NEW)
+  await machine.losePower()
+  await machine.open()
   expect(await isExact(machine)).toBe(true)
 })
 

@@ -2,16 +2,19 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { BLOCK_BYTES, CHUNK_BYTES } from '../../src/constants.ts'
+import type { ImageLoan } from '../../src/image-loan.ts'
 import { contentOf, Machine } from './snapshot-kit.ts'
 
 /** The volume ends inside a chunk. */
 const SIZE_BYTES = 3 * CHUNK_BYTES + 2 * BLOCK_BYTES
+const BLOCKS = SIZE_BYTES / BLOCK_BYTES
 const TYPES = [
   'write',
   'write',
   'write',
   'write',
   'zero',
+  'save old',
   'take',
   'take',
   'remove',
@@ -43,6 +46,7 @@ class Model {
   readonly uncertain = new Map<string, Buffer>()
   /** The blocks that running calls write. A second write to one would have no defined order. */
   readonly busy = new Set<number>()
+  loan: ImageLoan | undefined
   #count = 0
 
   async start({ type, pick, blocks }: Call): Promise<void> {
@@ -56,6 +60,8 @@ class Model {
       this.machine.format = this.machine.format === 1 ? 2 : 1
     } else if (type === 'write' || type === 'zero') {
       await this.#write(pick % (this.live.length / BLOCK_BYTES), blocks, type === 'zero')
+    } else if (type === 'save old') {
+      await this.#saveOld(pick, blocks)
     } else if (name === undefined || content === undefined || this.uncertain.has(name)) {
       return
     } else if (type === 'remove') {
@@ -71,6 +77,14 @@ class Model {
     this.uncertain.set(name, this.snapshots.get(name)!)
     await work()
     this.uncertain.delete(name)
+  }
+
+  /** Saves scattered blocks, as the borrower of an image does before it writes them. */
+  async #saveOld(pick: number, count: number): Promise<void> {
+    const picked = Array.from({ length: count }, (_, at) => (pick + at * at) % BLOCKS)
+    const blocks = [...new Set(picked)].filter((block) => !this.busy.has(block))
+    const parts = blocks.map((at) => this.live.subarray(at * BLOCK_BYTES, (at + 1) * BLOCK_BYTES))
+    await this.loan?.saveOld({ blocks, bytes: Buffer.concat(parts) })
   }
 
   async #write(first: number, count: number, isZero: boolean): Promise<void> {
@@ -116,6 +130,7 @@ async function begin(model: Model, calls: readonly Call[]) {
   const [{ type, pick }] = calls as [Call]
   const [name, content] = [...model.snapshots][pick % model.snapshots.size] ?? []
   model.busy.clear()
+  if (calls.some((one) => one.type === 'save old')) model.loan = await model.machine.lend()
   if (type === 'grow') {
     model.live = padded(model.live, model.live.length + 9 * BLOCK_BYTES)
     await volume.resize(model.live.length)

@@ -1,5 +1,6 @@
 /** A machine whose volume and snapshots are in memory, and which can lose power or run full. */
 import type { BlockVolume } from '@mycelium/interface'
+import type { ImageLoan } from '../../src/image-loan.ts'
 import type { Catalog } from '../../src/snapshots/catalog.ts'
 import { LayeredVolume } from '../../src/snapshots/layered-volume.ts'
 import type { SnapshotFiles } from '../../src/snapshots/snapshot-files.ts'
@@ -36,6 +37,12 @@ export class Machine {
       snapshotFormat: () => this.format,
       onDropped: ({ name }) => this.dropped.push(name),
     }))
+  }
+
+  /** Lends the image for the calls that save blocks. Its descriptor is not usable. */
+  async lend(): Promise<ImageLoan> {
+    Object.assign(this.live.image, { reopen: async () => ({ fd: -1 }) })
+    return (await this.volume.lend())!
   }
 
   async losePower(isKept: () => boolean = () => false): Promise<void> {
