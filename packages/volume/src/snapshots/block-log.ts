@@ -79,7 +79,7 @@ export class BlockLog {
     this.#file = file
     this.#syncFile = new SharedSync(() => file.sync())
     this.#syncHeads = new SharedSync(() => heads.sync())
-    this.#heads = new PagedTable(heads)
+    this.#heads = new PagedTable(heads, 2)
     this.#end = checkpoint
     this.#checkpointed = checkpoint.position
   }
@@ -100,7 +100,7 @@ export class BlockLog {
       const header = await this.#readHeader(position)
       // An intact record that does not follow this one is left over from a torn batch.
       if (header?.sumBefore !== sum || !(await this.#readRecord(position, header, buffer))) break
-      await this.head(chunkOf(header.offset))
+      await this.load([chunkOf(header.offset)])
       this.#setHead(chunkOf(header.offset), headAfter(header.headBefore, header, position))
       this.#end = { position: position + recordBytesOf(header), sum: header.sum }
     }
@@ -109,16 +109,18 @@ export class BlockLog {
     await this.settle()
   }
 
-  async head(chunk: number): Promise<Head> {
-    const page = await this.#heads.page(Math.floor(chunk / PAGE_HEADS))
-    const at = 2 * (chunk % PAGE_HEADS)
-    return decodeHead(page[at], page[at + 1])
+  /** Loads the heads of these chunks, which `head` and `read` require. */
+  load(chunks: readonly number[]): Promise<void> {
+    return this.#heads.load(chunks)
+  }
+
+  head(chunk: number): Head {
+    return decodeHead(this.#heads.wordOf(chunk), this.#heads.wordOf(chunk, 1))
   }
 
   #setHead(chunk: number, head: Head): void {
-    const index = Math.floor(chunk / PAGE_HEADS)
-    this.#heads.set(index, 2 * (chunk % PAGE_HEADS), encodeHead(head))
-    this.#changedPages.add(index)
+    this.#heads.set(chunk, encodeHead(head))
+    this.#changedPages.add(this.#heads.indexOf(chunk))
   }
 
   /** Returns the chunks that have records, of those in one page of a layer's table. */
@@ -134,7 +136,7 @@ export class BlockLog {
 
   /** Reads saved blocks to their places in a chunk. Resolves to false if one is damaged. */
   async read({ chunk, mask }: ChunkPart, target: Buffer): Promise<boolean> {
-    let { position } = await this.head(chunk)
+    let { position } = this.head(chunk)
     for (let missing = mask; missing !== 0;) {
       const header = await this.#readHeader(position)
       if (!header || chunkOf(header.offset) !== chunk || header.headBefore.position >= position)
@@ -187,11 +189,12 @@ export class BlockLog {
   }
 
   async #commit(drafts: readonly Draft[]): Promise<void> {
+    await this.load(drafts.map(({ offset }) => chunkOf(offset)))
     const heads = new Map<number, Head>()
     let { position, sum } = this.#end
     for (const draft of drafts) {
       const chunk = chunkOf(draft.offset)
-      const head = heads.get(chunk) ?? (await this.head(chunk))
+      const head = heads.get(chunk) ?? this.head(chunk)
       sum = sealRecord(draft.bytes, draft, { sum, head })
       heads.set(chunk, headAfter(head, draft, position))
       position += draft.bytes.length
@@ -239,14 +242,16 @@ export class BlockLog {
 
 async function draftsOf(runs: readonly Run[], read: ReadBlocks): Promise<readonly Draft[]> {
   const drafts: Draft[] = []
+  // The runs share a buffer, because an allocation costs more than the copy of a block.
+  const all = Buffer.allocUnsafe(runs.reduce((sum, run) => sum + HEADER_BYTES + run.length, 0))
+  let at = 0
   for (const { offset, length } of runs) {
-    const bytes = Buffer.allocUnsafe(HEADER_BYTES + length)
-    const blocks = bytes.subarray(HEADER_BYTES)
+    const blocks = all.subarray(at + HEADER_BYTES, at + HEADER_BYTES + length)
     let kind: Draft['kind'] = 'data'
     if (!(await read(offset, blocks))) kind = 'damaged'
     else if (blocks.compare(ZERO_CHUNK, 0, length) === 0) kind = 'zeroes'
-    const run = { offset, length, kind }
-    drafts.push({ ...run, bytes: bytes.subarray(0, recordBytesOf(run)) })
+    const bytes = all.subarray(at, (at += recordBytesOf({ offset, length, kind })))
+    drafts.push({ offset, length, kind, bytes })
   }
   return drafts
 }

@@ -18,6 +18,13 @@ export interface Run {
 
 export const chunkOf = (offset: number): number => Math.floor(offset / CHUNK_BYTES)
 
+/** Returns the chunks that overlap a run. */
+export function chunksOf({ offset, length }: Run): number[] {
+  const chunks: number[] = []
+  for (let at = chunkOf(offset); at * CHUNK_BYTES < offset + length; at++) chunks.push(at)
+  return chunks
+}
+
 /** Returns the blocks of a chunk that lie in a run. */
 export function maskOf(chunk: number, { offset, length }: Run): number {
   const below = (at: number): number =>

@@ -2,10 +2,10 @@ import { type BlockVolume, VolumeCorruptError } from '@mycelium/interface'
 import { BLOCK_BYTES, CHUNK_BYTES, SAVED_CHUNKS_MAX } from '../constants.ts'
 import type { OldBlocks } from '../image-loan.ts'
 import type { ReadBlocks } from './block-log.ts'
-import { chunkOf, type ChunkPart, maskOf, runsOf } from './block-mask.ts'
+import { type ChunkPart, chunksOf, maskOf, type Run, runsOf } from './block-mask.ts'
 import type { Layer } from './layer.ts'
 import type { LayerChain, Link } from './layer-chain.ts'
-import { extentsIn, readLayers, savedMaskOf } from './read-layers.ts'
+import { extentsIn, loadChunks, readLayers, savedMaskOf } from './read-layers.ts'
 
 /**
  * A write counts as sequential if this much before it is saved. It then saves the rest of its last
@@ -30,59 +30,61 @@ export class ChunkSaver {
   }
 
   /** Resolves when a range may be written. */
-  async beforeWrite(offset: number, length: number): Promise<void> {
-    await this.#saveInNewest(await this.#partsToSave(offset, length))
+  beforeWrite(offset: number, length: number): Promise<void> {
+    return this.#beforeRuns([{ offset, length }])
   }
 
   /** Resolves when these blocks may be written. Their content is taken from `bytes`. */
-  async beforeWrites({ blocks, bytes }: OldBlocks): Promise<void> {
-    const masks = new Map<number, number>()
+  beforeWrites({ blocks, bytes }: OldBlocks): Promise<void> {
     const known = new Map<number, Uint8Array>()
-    for (const [index, block] of blocks.entries()) {
+    const runs = blocks.map((block, index) => {
       known.set(block * BLOCK_BYTES, bytes.subarray(index * BLOCK_BYTES, (index + 1) * BLOCK_BYTES))
-      for (const { chunk, mask } of await this.#partsToSave(block * BLOCK_BYTES, BLOCK_BYTES))
-        masks.set(chunk, mask | (masks.get(chunk) ?? 0))
-    }
-    await this.#saveInNewest(
-      Array.from(masks, ([chunk, mask]) => ({ chunk, mask })),
-      known,
-    )
+      return { offset: block * BLOCK_BYTES, length: BLOCK_BYTES }
+    })
+    return this.#beforeRuns(runs, known)
   }
 
-  async #saveInNewest(parts: ChunkPart[], known?: KnownBlocks): Promise<void> {
+  async #beforeRuns(runs: readonly Run[], known?: KnownBlocks): Promise<void> {
     const newest = this.#newest
-    while (newest && parts.length > 0)
-      await this.saveIn(newest, parts.splice(0, SAVED_CHUNKS_MAX), known)
-  }
-
-  async #partsToSave(offset: number, length: number): Promise<ChunkPart[]> {
-    const unsaved = await this.unsavedIn(offset, length)
-    const last = unsaved.at(-1)
-    if (last !== undefined && (await this.#isSequential(offset))) {
-      const mask = maskOf(last.chunk, { offset, length: length + CHUNK_BYTES })
-      unsaved[unsaved.length - 1] = { chunk: last.chunk, mask }
+    if (newest === undefined) return
+    const chunks: number[] = []
+    for (const run of runs) for (const chunk of chunksOf(withLead(run))) chunks.push(chunk)
+    const unsavedIn = await this.#lookUp(newest, chunks)
+    const masks = new Map<number, number>()
+    for (const run of runs) {
+      const unsaved = unsavedIn(run)
+      const last = unsaved.at(-1)
+      const lead = { offset: run.offset - SEQUENTIAL_BYTES, length: SEQUENTIAL_BYTES }
+      if (last && lead.offset >= 0 && unsavedIn(lead).length === 0) {
+        const ahead = { offset: run.offset, length: run.length + CHUNK_BYTES }
+        unsaved.push({ chunk: last.chunk, mask: maskOf(last.chunk, ahead) })
+      }
+      for (const { chunk, mask } of unsaved) masks.set(chunk, mask | (masks.get(chunk) ?? 0))
     }
-    return unsaved
-  }
-
-  async #isSequential(offset: number): Promise<boolean> {
-    if (offset < SEQUENTIAL_BYTES) return false
-    return (await this.unsavedIn(offset - SEQUENTIAL_BYTES, SEQUENTIAL_BYTES)).length === 0
+    const parts: ChunkPart[] = []
+    masks.forEach((mask, chunk) => parts.push({ chunk, mask }))
+    while (parts.length > 0) await this.saveIn(newest, parts.splice(0, SAVED_CHUNKS_MAX), known)
   }
 
   /** Returns the blocks that a write to a range would have to save. */
   async unsavedIn(offset: number, length: number): Promise<ChunkPart[]> {
-    const newest = this.#newest
-    if (newest === undefined) return []
+    const [newest, run] = [this.#newest, { offset, length }]
+    return newest ? (await this.#lookUp(newest, chunksOf(run)))(run) : []
+  }
+
+  /** Returns a function that finds the unsaved blocks of any run within these chunks. */
+  async #lookUp(newest: Link, chunks: readonly number[]): Promise<(run: Run) => ChunkPart[]> {
     // The layers of removed snapshots count too, because they will be merged into this one.
     const layers = this.#chain.layersFrom(newest.number)
-    const end = Math.ceil(Math.min(offset + length, newest.sizeBytes) / CHUNK_BYTES)
-    const unsaved: ChunkPart[] = []
-    for (let chunk = chunkOf(offset); chunk < end; chunk++) {
-      const mask = maskOf(chunk, { offset, length }) & ~(await savedMaskOf(layers, chunk))
-      if (mask !== 0) unsaved.push({ chunk, mask })
+    await loadChunks(layers, chunks)
+    return (run) => {
+      const unsaved: ChunkPart[] = []
+      for (const chunk of chunksOf(run)) {
+        const mask = maskOf(chunk, run) & ~savedMaskOf(layers, chunk)
+        if (mask !== 0 && chunk * CHUNK_BYTES < newest.sizeBytes) unsaved.push({ chunk, mask })
+      }
+      return unsaved
     }
-    return unsaved
   }
 
   /** Like {@link unsavedIn}, but returns the number of each block. */
@@ -114,7 +116,9 @@ export class ChunkSaver {
     const later = this.#chain.layersFrom(number + 1)
     const read: ReadBlocks = async (offset, target) =>
       (known && copyKnown(known, offset, target)) || (await this.#read(later, offset, target))
-    const earlier = parts.flatMap(({ chunk }) => this.#saving.get(chunk) ?? [])
+    const earlier = parts
+      .map(({ chunk }) => this.#saving.get(chunk))
+      .filter((one) => one !== undefined)
     const saving = Promise.allSettled(earlier).then(() => layer.save(parts, read))
     for (const { chunk } of parts) this.#saving.set(chunk, saving)
     try {
@@ -137,6 +141,12 @@ export class ChunkSaver {
       throw error
     }
   }
+}
+
+/** Extends a run by the blocks before it that tell whether it is sequential. */
+function withLead({ offset, length }: Run): Run {
+  const lead = Math.min(offset, SEQUENTIAL_BYTES)
+  return { offset: offset - lead, length: length + lead }
 }
 
 /** Fills `target` from known blocks. Returns false if one is missing. */

@@ -59,7 +59,7 @@ export class Layer {
     this.#chunks = chunks
     this.#syncTable = new SharedSync(() => table.sync())
     this.#syncChunks = new SharedSync(() => chunks.sync())
-    this.#entries = new PagedTable(table)
+    this.#entries = new PagedTable(table, 1)
     this.#log = log
   }
 
@@ -99,20 +99,21 @@ export class Layer {
     return chunks
   }
 
-  async #entry(chunk: number): Promise<number> {
-    const page = await this.#entries.page(Math.floor(chunk / TABLE_PAGE_CHUNKS))
-    return page[chunk % TABLE_PAGE_CHUNKS] ?? UNSAVED
+  /** Loads what `savedOf`, `partsOf` and `read` require of these chunks. So does `chunksIn`. */
+  async load(chunks: readonly number[]): Promise<void> {
+    await this.#entries.load(chunks)
+    await this.#log?.load(chunks)
   }
 
-  async savedOf(chunk: number): Promise<Saved> {
-    const entry = await this.#entry(chunk)
+  savedOf(chunk: number): Saved {
+    const entry = this.#entries.wordOf(chunk)
     if (entry !== UNSAVED) return { mask: WHOLE_CHUNK, hasData: entry !== ZEROES }
-    return (await this.#log?.head(chunk)) ?? { mask: 0, hasData: false }
+    return this.#log?.head(chunk) ?? { mask: 0, hasData: false }
   }
 
   /** Returns the blocks that it has of these chunks. */
-  partsOf(chunks: readonly number[]): Promise<readonly ChunkPart[]> {
-    return Promise.all(chunks.map(async (chunk) => ({ chunk, ...(await this.savedOf(chunk)) })))
+  partsOf(chunks: readonly number[]): readonly ChunkPart[] {
+    return chunks.map((chunk) => ({ chunk, mask: this.savedOf(chunk).mask }))
   }
 
   /**
@@ -120,7 +121,7 @@ export class Layer {
    * false if one is damaged.
    */
   async read(part: ChunkPart, target: Buffer): Promise<boolean> {
-    const entry = await this.#entry(part.chunk)
+    const entry = this.#entries.wordOf(part.chunk)
     if (entry === UNSAVED && this.#log) return await this.#log.read(part, target)
     if (entry === ZEROES) target.fill(0)
     else await this.#chunks.read(target, part.chunk * CHUNK_BYTES)
@@ -129,9 +130,10 @@ export class Layer {
 
   /** Durably saves those blocks that are not saved yet. Concurrent calls must not share a chunk. */
   async save(parts: readonly ChunkPart[], read: ReadBlocks): Promise<void> {
+    await this.load(parts.map(({ chunk }) => chunk))
     const [chunks, runs] = [[] as number[], [] as Run[]]
     for (const { chunk, mask } of parts) {
-      const missing = mask & ~(await this.savedOf(chunk)).mask
+      const missing = mask & ~this.savedOf(chunk).mask
       if (missing === 0) continue
       if (missing === WHOLE_CHUNK || this.#log === undefined) chunks.push(chunk)
       else runs.push(...runsOf({ chunk, mask: missing }))
@@ -151,7 +153,7 @@ export class Layer {
     await this.#commit(entries)
   }
 
-  /** Durably replaces what it has of a chunk. Nothing else may use the layer meanwhile. */
+  /** Durably replaces what it has of a loaded chunk. Nothing else may use the layer meanwhile. */
   async replace(chunk: number, bytes: Uint8Array): Promise<void> {
     const entry = entryOf(bytes)
     if (entry > DAMAGED) await this.#chunks.write(bytes, chunk * CHUNK_BYTES)
@@ -164,8 +166,7 @@ export class Layer {
     for (const [chunk, entry] of entries)
       await this.#table.write(new Uint8Array(Uint32Array.of(entry).buffer), chunk * ENTRY_BYTES)
     await this.#syncTable.run()
-    for (const [chunk, entry] of entries)
-      this.#entries.set(Math.floor(chunk / TABLE_PAGE_CHUNKS), chunk % TABLE_PAGE_CHUNKS, [entry])
+    for (const [chunk, entry] of entries) this.#entries.set(chunk, [entry])
   }
 
   /** Frees the whole chunks from the first to the last of these, which nobody may read again. */

@@ -350,7 +350,7 @@ export class LayeredVolume implements SnapshotVolume {
         const batch = chunks.splice(0, SAVED_CHUNKS_MAX)
         await this.#run('shared', undefined, async () => {
           const target = predecessor()
-          if (target) await this.#parts.saver.saveIn(target, await layer.partsOf(batch))
+          if (target) await this.#parts.saver.saveIn(target, layer.partsOf(batch))
         })
         // Freeing each batch keeps a merge from filling the disk. Its last readers must end first.
         await this.#run('alone', undefined, async () => {})

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import { TABLE_PAGE_CHUNKS } from '../constants.ts'
 import type { StoredFile } from '../stored-file.ts'
 
@@ -10,15 +11,37 @@ const bytesOf = ({ buffer, byteOffset, byteLength }: Uint32Array): Uint8Array =>
   new Uint8Array(buffer, byteOffset, byteLength)
 
 /**
- * A sparse file of u32 in the machine's byte order, and its pages in memory. They are loaded on
- * demand and then kept. A page of zeroes takes no memory.
+ * A sparse file with an entry for each chunk, and its pages in memory. An entry has some u32 in the
+ * machine's byte order. Pages are loaded on demand and then kept. One of zeroes takes no memory.
  */
 export class PagedTable {
   readonly #file: StoredFile
+  readonly #entryWords: number
   readonly #pages = new Map<number, Uint32Array>()
 
-  constructor(file: StoredFile) {
+  constructor(file: StoredFile, entryWords: 1 | 2) {
     this.#file = file
+    this.#entryWords = entryWords
+  }
+
+  /** Returns the index of the page that has a chunk's entry. */
+  indexOf(chunk: number): number {
+    return Math.floor((chunk * this.#entryWords) / PAGE_WORDS)
+  }
+
+  /** Loads the entries of these chunks, so that their lookups need no promise each. */
+  async load(chunks: readonly number[]): Promise<void> {
+    for (const chunk of chunks)
+      if (!this.#pages.has(this.indexOf(chunk))) await this.page(this.indexOf(chunk))
+  }
+
+  /** Returns a word of a loaded entry. */
+  wordOf(chunk: number, at = 0): number {
+    return this.#loadedPageOf(chunk)[((chunk * this.#entryWords) % PAGE_WORDS) + at] ?? 0
+  }
+
+  #loadedPageOf(chunk: number): Uint32Array {
+    return this.#pages.get(this.indexOf(chunk)) ?? assert.fail(`chunk ${chunk} is not loaded`)
   }
 
   /** Returns a page, which the caller must not change or keep. */
@@ -39,12 +62,11 @@ export class PagedTable {
     }
   }
 
-  /** Changes words of a loaded page, in memory only. */
-  set(index: number, at: number, words: readonly number[]): void {
-    const known = this.#pages.get(index) ?? EMPTY_PAGE
-    const page = known === EMPTY_PAGE ? known.slice() : known
-    page.set(words, at)
-    this.#pages.set(index, page)
+  /** Changes a loaded entry, in memory only. */
+  set(chunk: number, words: readonly number[]): void {
+    let page = this.#loadedPageOf(chunk)
+    if (page === EMPTY_PAGE) this.#pages.set(this.indexOf(chunk), (page = page.slice()))
+    page.set(words, (chunk * this.#entryWords) % PAGE_WORDS)
   }
 
   /** Writes a page to the file as it is now, without a flush. */

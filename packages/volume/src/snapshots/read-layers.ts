@@ -6,11 +6,17 @@ import type { Layer } from './layer.ts'
 
 type Extent = Awaited<ReturnType<BlockVolume['extents']>>[number]
 
-/** Returns the blocks of a chunk that any of the layers has saved. */
-export async function savedMaskOf(layers: readonly Layer[], chunk: number): Promise<number> {
-  let mask = 0
-  for (const layer of layers) if (mask !== WHOLE_CHUNK) mask |= (await layer.savedOf(chunk)).mask
-  return mask
+/** Loads what the layers know of these chunks. */
+export async function loadChunks(
+  layers: readonly Layer[],
+  chunks: readonly number[],
+): Promise<void> {
+  for (const layer of layers) await layer.load(chunks)
+}
+
+/** Returns the blocks of a loaded chunk that any of the layers has saved. */
+export function savedMaskOf(layers: readonly Layer[], chunk: number): number {
+  return layers.reduce((mask, layer) => mask | layer.savedOf(chunk).mask, 0)
 }
 
 /** Returns the chunks of one table page of which any layer has a block, in ascending order. */
@@ -49,14 +55,14 @@ async function readUnsaved(
   target: Uint8Array,
 ): Promise<void> {
   const chunk = chunkOf(offset)
-  const mask =
-    maskOf(chunk, { offset, length: target.length }) & ~(await savedMaskOf(layers, chunk))
+  await loadChunks(layers, [chunk])
+  const mask = maskOf(chunk, { offset, length: target.length }) & ~savedMaskOf(layers, chunk)
   try {
     for (const run of runsOf({ chunk, mask }))
       await live.read(run.offset, placeOf(run, offset, target))
   } catch (error) {
     // What the borrower of an image has just written does not match the checksums here.
-    if ((mask & (await savedMaskOf(layers, chunk))) === 0) throw error
+    if ((mask & savedMaskOf(layers, chunk)) === 0) throw error
     await readUnsaved(live, layers, offset, target)
   }
 }
@@ -73,7 +79,9 @@ export async function readSaved(
   const chunk = chunkOf(offset)
   let missing = maskOf(chunk, { offset, length: target.length })
   for (const layer of layers) {
-    const mask = missing && missing & (await layer.savedOf(chunk)).mask
+    if (missing === 0) break
+    await layer.load([chunk])
+    const mask = missing & layer.savedOf(chunk).mask
     if (mask === 0) continue
     const buffer = Buffer.allocUnsafe(CHUNK_BYTES)
     if (!(await layer.read({ chunk, mask }, buffer))) return false
@@ -120,7 +128,7 @@ async function savedKinds(
   for (const chunk of await savedChunks(layers, page)) {
     let [mask, hasData] = [0, false]
     for (const layer of layers) {
-      const saved = await layer.savedOf(chunk)
+      const saved = layer.savedOf(chunk)
       hasData ||= saved.hasData && (saved.mask & ~mask) !== 0
       mask |= saved.mask
     }
