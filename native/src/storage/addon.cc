@@ -21,8 +21,8 @@ uint64_t WholeOf(const Value& value) {
 }
 
 template <typename T>
-std::span<const T> SpanOf(const Value& value) {
-  const auto array = value.As<Napi::TypedArrayOf<T>>();
+std::span<T> SpanOf(const Value& value) {
+  auto array = value.As<Napi::TypedArrayOf<T>>();
   if (array.ElementSize() != sizeof(T)) throw std::invalid_argument("array is of another type");
   return {array.Data(), array.ElementLength()};
 }
@@ -82,16 +82,8 @@ void Grant(Loop& loop, Info info) {
 }
 
 Value TakeOld(Loop& loop, Info info) {
-  const Napi::Env env = info.Env();
-  const auto old = Named<BorrowedImage>(loop, info[0])->TakeOld();
-  if (old.empty()) return env.Undefined();
-  const auto bytes = Napi::Buffer<uint8_t>::New(env, old.size() * kBlockBytes);
-  uint8_t* to = bytes.Data();
-  for (const auto& one : old) to = std::copy_n(one.bytes.data(), kBlockBytes, to);
-  Napi::Object taken = Napi::Object::New(env);
-  taken.Set("blocks", ArrayOf(env, old, [](const auto& one) { return one.block; }));
-  taken.Set("bytes", bytes);
-  return taken;
+  const auto loan = Named<BorrowedImage>(loop, info[0]);
+  return ArrayOf(info.Env(), loan->TakeOld(SpanOf<uint8_t>(info[1])));
 }
 
 void GrantSaves(Loop& loop, Info info) {

@@ -33,9 +33,15 @@ void BorrowedImage::Ask(Order order) {
   Wake();
 }
 
-std::vector<BorrowedImage::OldBlock> BorrowedImage::TakeOld() {
-  is_saving_ = !old_.empty();
-  return std::exchange(old_, {});
+std::vector<uint32_t> BorrowedImage::TakeOld(std::span<uint8_t> target) {
+  std::vector<uint32_t> blocks;
+  for (; !old_.empty() && target.size() >= kBlockBytes; old_.pop_front()) {
+    blocks.push_back(old_.front().first);
+    std::memcpy(target.data(), old_.front().second.data(), kBlockBytes);
+    target = target.subspan(kBlockBytes);
+  }
+  is_saving_ = !blocks.empty();
+  return blocks;
 }
 
 void BorrowedImage::Grant(uint32_t want, std::span<const uint32_t> sums,
@@ -129,7 +135,7 @@ void BorrowedImage::Run() {
 void BorrowedImage::ReadOld(uint32_t block) {
   const auto done = [this, block](bool is_done, const Bytes& bytes) {
     if (!is_done) return;
-    old_.push_back({block, bytes});
+    old_.emplace_back(block, bytes);
     if (!is_saving_) Tell();
   };
   const Order read{Order::kRead, 0, uint64_t{block} * kBlockBytes, kBlockBytes, {}, done};

@@ -23,11 +23,6 @@ class BorrowedImage : public Actor, public Replica {
   // The kinds of grants. A grant is requested as (page, mark or block) * `kWants` + kind.
   enum Want : uint32_t { kToRead, kToWrite, kMark, kSave, kWants };
   using Page = std::array<uint32_t, kPageBlocks>;
-  // A block that needs `kSave`, and its verified content.
-  struct OldBlock {
-    uint32_t block;
-    Bytes bytes;
-  };
 
   BorrowedImage(Loop& loop, UniqueFd image, uint64_t size_bytes, std::string copy);
 
@@ -37,9 +32,10 @@ class BorrowedImage : public Actor, public Replica {
   void Ask(Order order) override;
   // Returns the newly needed grants. JavaScript is notified of them, and when it `is_over`.
   std::vector<uint32_t> TakeWants() { return std::exchange(wants_, {}); }
-  // Returns the blocks that small writes need saved, which `TakeWants` leaves out. After it has
+  // Returns blocks for which small writes need `kSave`, and which `TakeWants` leaves out. Their
+  // verified content is copied to `target`, so it returns only as many as fit. After it has
   // returned some, JavaScript must call it again, because it is not notified of the next ones.
-  std::vector<OldBlock> TakeOld();
+  std::vector<uint32_t> TakeOld(std::span<uint8_t> target);
   // Grants a request. `sums` are the page's checksums, and are empty for a mark or a block.
   // `unsaved` are the blocks of a page to write, for each of which `kSave` must be granted too.
   void Grant(uint32_t want, std::span<const uint32_t> sums, std::span<const uint32_t> unsaved = {});
@@ -79,7 +75,7 @@ class BorrowedImage : public Actor, public Replica {
   std::vector<uint32_t> wants_;
   // The blocks for `TakeOld`: those whose read has not started, and those that have been read.
   std::deque<uint32_t> unread_;
-  std::vector<OldBlock> old_;
+  std::deque<std::pair<uint32_t, Bytes>> old_;
   bool is_saving_ = false;
   std::list<Job> waiting_;
   std::list<Job> running_;

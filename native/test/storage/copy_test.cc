@@ -45,6 +45,11 @@ constexpr uint32_t SaveOf(uint32_t block) {
   return block * BorrowedImage::kWants + BorrowedImage::kSave;
 }
 
+bool HasOld(BorrowedImage& loan) {
+  Data old(kBlockBytes);
+  return !loan.TakeOld(old).empty();
+}
+
 // Grants the writes to the first page, except for blocks 1 to 3.
 void GrantUnsaved(BorrowedImage& loan, const BorrowedImage::Page& sums = {}) {
   loan.TakeWants();
@@ -61,8 +66,9 @@ TEST("borrowed image: a block that a snapshot needs is not written before it is 
   GrantUnsaved(*loan);
   std::set<uint32_t> blocks;
   rig.Until([&] {
-    for (const auto& old : loan->TakeOld()) {
-      CHECK(IsZeroBlock(old.bytes.data()) && blocks.insert(old.block).second);
+    Data old(kBlockBytes, 9);
+    for (const uint32_t block : loan->TakeOld(old)) {
+      CHECK(IsZeroBlock(old.data()) && blocks.insert(block).second);
     }
     return blocks.size() == 2;
   });
@@ -72,7 +78,7 @@ TEST("borrowed image: a block that a snapshot needs is not written before it is 
   CHECK(IsDone(rig, first));
   Ask(*loan, Order::kWrite, kBlockBytes, rig.Filled(kBlockBytes, 2));
   rig.Settle();
-  CHECK(loan->TakeOld().empty());
+  CHECK(!HasOld(*loan));
   loan->Close();
   CHECK(!IsDone(rig, second));
 }
@@ -84,7 +90,7 @@ TEST("borrowed image: the old blocks of a large write are left to JavaScript") {
   GrantUnsaved(*loan);
   CHECK_EQ(loan->TakeWants(), (std::vector<uint32_t>{SaveOf(1), SaveOf(2), SaveOf(3)}));
   for (const uint32_t block : {1, 2, 3}) loan->Grant(SaveOf(block), {});
-  CHECK(IsDone(rig, write) && loan->TakeOld().empty());
+  CHECK(IsDone(rig, write) && !HasOld(*loan));
 }
 
 TEST("borrowed image: a damaged block is not handed over as old content") {
@@ -92,7 +98,7 @@ TEST("borrowed image: a damaged block is not handed over as old content") {
   const auto loan = rig.Add<BorrowedImage>(NewImage(), kSizeBytes, "copy");
   const auto write = Ask(*loan, Order::kWrite, kBlockBytes, rig.Filled(kBlockBytes, 1));
   GrantUnsaved(*loan, {0, 12345});
-  CHECK(!IsDone(rig, write) && loan->TakeOld().empty());
+  CHECK(!IsDone(rig, write) && !HasOld(*loan));
 }
 
 TEST("borrowed image: orders that overlap take effect in turn, and a flush comes after them") {

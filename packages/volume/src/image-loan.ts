@@ -2,7 +2,7 @@ import type { FileHandle } from 'node:fs/promises'
 import { REGIONS_MAX } from './constants.ts'
 import type { Region, SumStore } from './sum-store.ts'
 
-/** The numbers of some blocks, and their content in the same order. */
+/** The numbers of some blocks, and a buffer that begins with their content in the same order. */
 export interface OldBlocks {
   readonly blocks: readonly number[]
   readonly bytes: Uint8Array

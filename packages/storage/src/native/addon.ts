@@ -1,5 +1,4 @@
 /** The types of the native addon. */
-import type { OldBlocks } from '@mycelium/volume'
 import type { Account } from '../core/delegation.ts'
 
 /** The terms of a delegation, as the native thread takes them. */
@@ -56,10 +55,10 @@ export interface NativeLoop {
   takeWants(loan: number): number[]
   grant(loan: number, want: number, sums: Uint32Array, unsaved: Uint32Array): void
   /**
-   * Returns the old blocks that small writes wait for, which `takeWants` leaves out. The loan
-   * notifies of further ones only after this has returned undefined.
+   * Returns blocks that small writes wait for, which `takeWants` leaves out, and copies their old
+   * content to `target`. The loan notifies of further ones only after this has returned none.
    */
-  takeOld(loan: number): OldBlocks | undefined
+  takeOld(loan: number, target: Uint8Array): number[]
   /** Reports that these blocks are saved. */
   grantSaves(loan: number, blocks: Uint32Array): void
   /**

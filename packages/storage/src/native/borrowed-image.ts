@@ -4,6 +4,8 @@ import type { NativeThread } from './thread.ts'
 /** The values of `BorrowedImage::Want` in native/src/storage/borrowed_image.h. */
 const WANTS = ['read', 'write', 'mark', 'save'] as const
 const NONE = new Uint32Array()
+/** The most old data of small writes that is saved with one flush: 128 blocks. */
+const BATCH_BYTES_MAX = 2 ** 19
 
 /** One want, or several that are granted together. */
 type Wants = [number, ...number[]]
@@ -29,6 +31,8 @@ export class BorrowedImage {
   readonly #granting = new Set<Promise<unknown>>()
   readonly #written = new Map<number, Uint32Array>()
   readonly #marked: number[] = []
+  /** All batches use this buffer, because new ones cause frequent full garbage collections. */
+  readonly #old = Buffer.allocUnsafe(BATCH_BYTES_MAX)
   #isSaving = false
   #onTold = (): void => this.#grantWanted()
 
@@ -78,9 +82,9 @@ export class BorrowedImage {
   async #saveOld(): Promise<void> {
     const { loan, image } = this.#init
     this.#isSaving = true
-    for (let old; (old = this.#thread.loop.takeOld(loan));) {
-      await image.saveOld(old)
-      this.#thread.loop.grantSaves(loan, new Uint32Array(old.blocks))
+    for (let blocks; (blocks = this.#thread.loop.takeOld(loan, this.#old)).length > 0;) {
+      await image.saveOld({ blocks, bytes: this.#old })
+      this.#thread.loop.grantSaves(loan, new Uint32Array(blocks))
     }
     this.#isSaving = false
   }

@@ -35,7 +35,7 @@ const PADDING_BYTES_MAX = 2 ** 19
 const UNCHECKPOINTED_BYTES_MAX = 32 * 2 ** 20
 /** The same bound as a count, because a record of zeroes is tiny but takes as long to replay. */
 export const UNCHECKPOINTED_RECORDS_MAX: number = UNCHECKPOINTED_BYTES_MAX / BLOCK_BYTES
-const ZERO_CHUNK = Buffer.alloc(CHUNK_BYTES)
+const ZEROES = Buffer.alloc(PADDING_BYTES_MAX)
 
 /** Fills `target` with the content to save. Resolves to false if that is damaged. */
 export type ReadBlocks = (offset: number, target: Uint8Array) => Promise<boolean>
@@ -45,9 +45,15 @@ interface Draft extends SavedRun {
   readonly bytes: Buffer
 }
 
+/** The records of one append, which follow each other in `bytes`. */
+interface Drafts {
+  readonly records: readonly Draft[]
+  readonly bytes: Buffer
+}
+
 /** The appends that share one write and one flush. */
 interface Batch {
-  readonly drafts: Promise<readonly Draft[]>[]
+  readonly drafts: Promise<Drafts>[]
   readonly committed: Promise<void>
 }
 
@@ -161,7 +167,7 @@ export class BlockLog {
   async #readRecord(position: number, header: RecordHeader, target: Buffer): Promise<boolean> {
     const record = Buffer.allocUnsafe(recordBytesOf(header))
     await this.#file.read(record, position)
-    const blocks = header.kind === 'data' ? record.subarray(HEADER_BYTES) : ZERO_CHUNK
+    const blocks = header.kind === 'data' ? record.subarray(HEADER_BYTES) : ZEROES
     blocks.copy(target, header.offset % CHUNK_BYTES, 0, header.length)
     return sumOfRecord(record) === header.sum
   }
@@ -178,9 +184,13 @@ export class BlockLog {
   #nextBatch(): Batch {
     const drafts: Batch['drafts'] = []
     const committed = this.#committing.then(async () => {
-      const ready: Draft[] = []
+      const ready: Drafts[] = []
       // A failed read rejects only its own append.
-      for (const one of drafts) ready.push(...(await one.catch(() => [])))
+      for (const one of drafts)
+        await one.then(
+          (read) => ready.push(read),
+          () => {},
+        )
       this.#gathering = undefined
       await this.#commit(ready)
     })
@@ -188,7 +198,8 @@ export class BlockLog {
     return { drafts, committed }
   }
 
-  async #commit(drafts: readonly Draft[]): Promise<void> {
+  async #commit(appends: readonly Drafts[]): Promise<void> {
+    const drafts = appends.flatMap(({ records }) => records)
     await this.load(drafts.map(({ offset }) => chunkOf(offset)))
     const heads = new Map<number, Head>()
     let { position, sum } = this.#end
@@ -201,9 +212,11 @@ export class BlockLog {
     }
     // Padding and checkpoints follow the size of the log, so a small one stays small.
     const padding = position > this.#padded ? Math.min(position, PADDING_BYTES_MAX) : 0
-    const records = drafts.map(({ bytes }) => bytes)
-    const start = this.#end.position
-    await this.#file.write(Buffer.concat(records, position - start + padding), start)
+    const parts = appends.map(({ bytes }) => bytes)
+    // A single part is not copied, because new buffers cause frequent full garbage collections.
+    const bytes = (parts.length === 1 && parts[0]) || Buffer.concat(parts)
+    await this.#file.write(bytes, this.#end.position)
+    if (padding > 0) await this.#file.write(ZEROES.subarray(0, padding), position)
     await this.#syncFile.run()
     for (const [chunk, head] of heads) this.#setHead(chunk, head)
     this.#end = { position, sum }
@@ -240,18 +253,17 @@ export class BlockLog {
   }
 }
 
-async function draftsOf(runs: readonly Run[], read: ReadBlocks): Promise<readonly Draft[]> {
-  const drafts: Draft[] = []
-  // The runs share a buffer, because an allocation costs more than the copy of a block.
+async function draftsOf(runs: readonly Run[], read: ReadBlocks): Promise<Drafts> {
+  const records: Draft[] = []
   const all = Buffer.allocUnsafe(runs.reduce((sum, run) => sum + HEADER_BYTES + run.length, 0))
   let at = 0
   for (const { offset, length } of runs) {
     const blocks = all.subarray(at + HEADER_BYTES, at + HEADER_BYTES + length)
     let kind: Draft['kind'] = 'data'
     if (!(await read(offset, blocks))) kind = 'damaged'
-    else if (blocks.compare(ZERO_CHUNK, 0, length) === 0) kind = 'zeroes'
+    else if (blocks.compare(ZEROES, 0, length) === 0) kind = 'zeroes'
     const bytes = all.subarray(at, (at += recordBytesOf({ offset, length, kind })))
-    drafts.push({ offset, length, kind, bytes })
+    records.push({ offset, length, kind, bytes })
   }
-  return drafts
+  return { records, bytes: all.subarray(0, at) }
 }
