@@ -10,7 +10,7 @@ const MINUTE_MS = 60_000
  * turn, after which a job goes on but no longer holds up others.
  */
 const LIMITS: Readonly<Record<Kind, { readonly waitMs: number; readonly turnMs: number }>> = {
-  boot: { waitMs: 30 * MINUTE_MS, turnMs: MINUTE_MS },
+  boot: { waitMs: 30 * MINUTE_MS, turnMs: 5 * MINUTE_MS },
   copy: { waitMs: 10 * MINUTE_MS, turnMs: MINUTE_MS },
   upkeep: { waitMs: 60 * MINUTE_MS, turnMs: 60 * MINUTE_MS },
 }

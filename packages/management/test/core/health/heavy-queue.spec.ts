@@ -39,7 +39,8 @@ test('boots go first, one for each core, then copies from the smallest, then upk
 
 test('a turn expires, so a guest that stays busy holds up no other', () => {
   const { take } = queueOf(1, { 'boot a': 0, 'boot b': 0 })
-  expect([take(), take(MINUTE_MS - 1), take(MINUTE_MS)]).toEqual([['boot a'], [], ['boot b']])
+  const turnMs = 5 * MINUTE_MS
+  expect([take(), take(turnMs - 1), take(turnMs)]).toEqual([['boot a'], [], ['boot b']])
 })
 
 test('upkeep waits for an hour at most while the machine stalls, and other work does not', () => {

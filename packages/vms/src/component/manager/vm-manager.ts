@@ -1,4 +1,5 @@
 import { rmdir } from 'node:fs/promises'
+import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import {
   type Finding,
@@ -290,6 +291,7 @@ export class VmManager implements AsyncDisposable {
       userData,
       keepAlive,
       nodes: this.#nodes,
+      bootOrder: this.#init.bootOrder,
     }
     const reconciler = new VmReconciler(this.#deps, parts)
     this.#reconciler = reconciler
@@ -417,6 +419,7 @@ export class VmManager implements AsyncDisposable {
         logFolder: join(paths.dataFolder, 'endophytes'),
         diskFolder: diskFolderOf(paths.dataFolder),
         areBound: this.#deps.isTemporary,
+        startsMax: availableParallelism(),
       },
     )
   }

@@ -13,6 +13,7 @@ import type { LocalHosts } from '../reconciler/local-hosts.ts'
 import type { HostRepair } from '../reconciler/repair.ts'
 import type { IdleDisks } from '../snapshots/idle-disks.ts'
 import { LocalTuning } from '../tuning/local-tuning.ts'
+import { bootRankOf } from '../turns/guest-turns.ts'
 import type { VmManagerDeps } from './context.ts'
 import { DiskSweeper } from './disk-sweeper.ts'
 import type { KnownNodes } from './known-nodes.ts'
@@ -30,6 +31,7 @@ export interface ReconciledParts {
   readonly nodes: KnownNodes
   readonly userData: UserData
   readonly keepAlive: Pick<SharedKeepAlive, 'setPartners'>
+  readonly bootOrder: readonly string[]
 }
 
 /** Moves this node's host processes, disks and gateway towards the definitions of the VMs. */
@@ -68,7 +70,9 @@ export class VmReconciler {
     const { hosting, membership } = this.#deps
     const { definitions, hosts, repair, health, own, nodes, userData } = this.#parts
     if (!definitions.isWhole) return
-    const { all } = definitions
+    const rankOf = ({ name }: VmDefinition): number => bootRankOf(name, this.#parts.bootOrder)
+    // After a power failure, the first in the owner's order get their repair and their host first.
+    const all = definitions.all.toSorted((one, other) => rankOf(one) - rankOf(other))
     // The active host keeps the guest until it hands it over or fails, even if it is no longer
     // listed.
     const hosted = all.filter(

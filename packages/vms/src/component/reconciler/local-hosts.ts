@@ -7,7 +7,7 @@ import { isAnswering, type NodeContext, NotReadyError, withRemedy } from '@mycel
 import type { Stall } from '@mycelium/component/core'
 import type { PeerRequestDeps } from '@mycelium/component/peers'
 import type { BootImage } from '@mycelium/images'
-import type { BulkChannel, Logger, NodeId, UnixMs } from '@mycelium/interface'
+import type { BulkChannel, Logger, MonotonicMs, NodeId, UnixMs } from '@mycelium/interface'
 import { delegateLinks, DELEGATION_MS_MAX, type UnixChannels } from '@mycelium/rhizomorph'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { alertOf } from '../../core/vm-figures.ts'
@@ -44,6 +44,8 @@ const RENEW_MS = DELEGATION_MS_MAX / 8
  */
 const SKEW_MS = 65 * 60_000
 const NEVER = -Infinity
+/** How long a host process that has not connected yet holds up the start of others. */
+const START_MS_MAX = 5_000
 /** How long a host process that is bound to its daemon has to exit before it is killed. */
 const STOP_MS_MAX = 5_000
 
@@ -99,6 +101,8 @@ export interface LocalHostsInit {
   readonly diskFolder: string
   /** If true, host processes and their guests end with this process. */
   readonly areBound: boolean
+  /** The most host processes that start at once. More would starve the daemon and its leases. */
+  readonly startsMax: number
 }
 
 /** A VM that this node should host. */
@@ -114,6 +118,7 @@ interface Wanted {
   /** When the host was last sent its setup, by the wall clock that its certificate uses. */
   setUpAt: UnixMs
   isStarting: boolean
+  startedAt: MonotonicMs
   /** The host process, if this daemon started it. */
   child: ChildProcess | undefined
   restartAt: number
@@ -216,6 +221,7 @@ export class LocalHosts implements AsyncDisposable {
         host: undefined,
         setUpAt: NEVER,
         isStarting: false,
+        startedAt: NEVER,
         child: undefined,
         restartAt: 0,
         restartMs: RESTART_MS_MIN,
@@ -287,7 +293,9 @@ export class LocalHosts implements AsyncDisposable {
     const { clock } = this.#deps
     if (wanted.isStarting || isAlive(wanted.child) || clock.now() < wanted.restartAt) return
     if (this.#deps.refusals.has(wanted.definition) || this.#deps.isShuttingDown()) return
+    if (!this.#hasRoomToStart()) return
     wanted.isStarting = true
+    wanted.startedAt = clock.now()
     wanted.restartAt = clock.now() + wanted.restartMs
     wanted.restartMs = Math.min(2 * wanted.restartMs, RESTART_MS_MAX)
     this.#spawn(wanted)
@@ -297,6 +305,15 @@ export class LocalHosts implements AsyncDisposable {
       .finally(() => {
         wanted.isStarting = false
       })
+  }
+
+  #hasRoomToStart(): boolean {
+    const since = this.#deps.clock.now() - START_MS_MAX
+    const starting = [...this.#wanted].filter(
+      ([vm, { isStarting, child, startedAt }]) =>
+        startedAt > since && (isStarting || isAlive(child)) && !this.#attached.has(vm),
+    )
+    return starting.length < this.#init.startsMax
   }
 
   async #spawn(wanted: Wanted): Promise<void> {

@@ -12,8 +12,11 @@ const EARLIER_MS_MAX = 60_000
 const EARLIER_POLL_MS = 500
 /** A boot is over when its guest has wanted less than this share of a core for this long. */
 const QUIET = { share: 0.25, ms: 3_000 } as const
-/** A guest that stays busy is no longer watched after this time. Its turn has expired by then. */
-const BOOT_MS_MAX = 120_000
+/**
+ * A guest that stays busy loses its turn after this much CPU time, or after this much time. On a
+ * slow core, boots that began beside it sooner would delay it further, and then each other.
+ */
+const BUSY = { usedMs: 120_000, ms: 300_000 } as const
 
 type Host = Pick<LocalHost, 'pid' | 'qemuPid' | 'vcpuThreads' | 'state'>
 
@@ -25,6 +28,11 @@ export interface GuestTurnsDeps {
   readonly hostOf: (vm: string) => Host | undefined
   /** Returns the node that holds a guest's lease. */
   readonly activeOf: (vm: string) => Promise<NodeId | undefined>
+}
+
+/** Returns a guest's place in the owner's order. Those that it does not name share the last one. */
+export function bootRankOf(vm: string, order: readonly string[]): number {
+  return order.includes(vm) ? order.indexOf(vm) : order.length
 }
 
 export class GuestTurns {
@@ -59,7 +67,7 @@ export class GuestTurns {
   }
 
   async #boot(vm: string, { grant, signal }: TurnRequest): Promise<void> {
-    const rank = this.#order.includes(vm) ? this.#order.indexOf(vm) : this.#order.length
+    const rank = bootRankOf(vm, this.#order)
     await this.#awaitEarlier(this.#order.slice(0, rank), signal)
     this.#queued.add(vm)
     try {
@@ -100,11 +108,13 @@ export class GuestTurns {
       const { qemuPid, vcpuThreads = [] } = hostOf(vm) ?? {}
       return qemuPid && readUsedMs([qemuPid]) + readWaitedMs(qemuPid, vcpuThreads)
     }
-    const until = clock.now() + BOOT_MS_MAX
+    const until = clock.now() + BUSY.ms
     while (!signal.aborted && clock.now() < until) {
       const before = wantedMs()
       await pause(QUIET.ms, signal, clock)
       if (before !== undefined && (wantedMs() ?? 0) - before < QUIET.share * QUIET.ms) return
+      const { qemuPid } = hostOf(vm) ?? {}
+      if (qemuPid !== undefined && readUsedMs([qemuPid]) >= BUSY.usedMs) return
     }
   }
 }

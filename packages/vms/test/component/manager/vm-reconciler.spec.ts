@@ -7,11 +7,10 @@ import type { VmDefinition } from '../../../src/component/definition.ts'
 import { VmReconciler } from '../../../src/component/manager/vm-reconciler.ts'
 import { someVm } from '../../some-vm.ts'
 
-it('starts no host for a test copy that was running before this daemon', () => {
+function createReconciler(all: readonly VmDefinition[], bootOrder: readonly string[] = []) {
   const dataFolder = mkdtempSync(join(tmpdir(), 'reconciler-'))
   onTestFinished(() => rmSync(dataFolder, { recursive: true, maxRetries: 3 }))
   const [wanted, idle] = [new Set<string>(), { reconcile: () => {} }]
-  const all = [someVm(), someVm({ name: 'backup-test-0000dead', id: 'former' })]
   const deps = {
     ...{ clock: createVirtualClock(), logger: { log: () => {} }, paths: { dataFolder } },
     ...{ hosting: {}, links: { standings: [] }, directory: { node: () => undefined } },
@@ -19,6 +18,7 @@ it('starts no host for a test copy that was running before this daemon', () => {
     fabric: { peers: [] },
   }
   const parts = {
+    bootOrder,
     definitions: { isWhole: true, all },
     keepAlive: { setPartners: () => {} },
     hosts: {
@@ -34,7 +34,19 @@ it('starts no host for a test copy that was running before this daemon', () => {
     },
     ...{ idleDisks: { isOpen: () => false }, nodes: { voters: [], authorities: [] } },
   }
-  const reconciler = new VmReconciler(deps as never, parts as never)
+  return { wanted, reconciler: new VmReconciler(deps as never, parts as never) }
+}
+
+it("starts the hosts in the owner's order", () => {
+  const all = ['a', 'b', 'c', 'd'].map((name) => someVm({ name }))
+  const { wanted, reconciler } = createReconciler(all, ['d', 'removed', 'b'])
+  reconciler.reconcile()
+  expect([...wanted]).toEqual(['d', 'b', 'a', 'c'])
+})
+
+it('starts no host for a test copy that was running before this daemon', () => {
+  const all = [someVm(), someVm({ name: 'backup-test-0000dead', id: 'former' })]
+  const { wanted, reconciler } = createReconciler(all)
   reconciler.reconcile()
   all.push(someVm({ name: 'backup-test-0000beef', id: 'new' }))
   reconciler.reconcile()

@@ -41,6 +41,8 @@ const warnings: string[] = []
 let refusals: string[][]
 let changeCount: number
 let isDrained: boolean
+let steady: ReturnType<typeof createVirtualClock>
+let hasEnded: (vm: string) => Promise<boolean>
 let refused: FailedStarts
 let failed: FailedStarts
 let stalled: (stall: Stall) => void
@@ -51,7 +53,8 @@ beforeEach(() => {
   changeCount = 0
   isDrained = false
   unixMs = Date.UTC(2026, 5)
-  const steady = createVirtualClock()
+  steady = createVirtualClock()
+  hasEnded = () => Promise.resolve(true)
   const clock: Clock = {
     now: () => steady.now(),
     schedule: (at, callback) => steady.schedule(at, callback),
@@ -99,13 +102,13 @@ beforeEach(() => {
       askNode: async () => await Promise.reject(new Error('nobody asks')),
       bootImage: async () => await Promise.resolve(files),
       withUserData: (vm) => Promise.resolve(vm),
-      hasEnded: async () => await Promise.resolve(true),
+      hasEnded: ({ name }) => hasEnded(name),
       stateChanged: () => {},
       changed: () => void changeCount++,
       notMoved: (vm, { attempt, why }) => void refusals.push([vm, attempt, why]),
     },
     {
-      ...{ self: SELF, seed, version: '2.0.0', areBound: false },
+      ...{ self: SELF, seed, version: '2.0.0', areBound: false, startsMax: 2 },
       ...{ folder: '/never/started', logFolder: '/logs', diskFolder: '/disks' },
     },
   )
@@ -123,6 +126,21 @@ async function next(messages: ReturnType<BulkChannel['receive']>): Promise<ToHos
   if (!value) throw new Error('the channel has ended')
   return decodeToHost(value.bytes)
 }
+
+it('starts only a few hosts at once, and the next ones when those take too long', async () => {
+  const starting: string[] = []
+  hasEnded = (vm) => new Promise(() => void starting.push(vm))
+  const wantAll = (): void => {
+    for (const name of ['a', 'b', 'c', 'd', 'e']) hosts.want({ ...db, name }, surroundings)
+  }
+  wantAll()
+  await vi.waitUntil(() => starting.length >= 2)
+  expect(starting.toSorted()).toEqual(['a', 'b'])
+  await steady.advance(5_000)
+  wantAll()
+  await vi.waitUntil(() => starting.length >= 4)
+  expect(starting.toSorted()).toEqual(['a', 'b', 'c', 'd'])
+})
 
 it('tells a host which peers are heard, if its release understands that', async () => {
   const channel = come(controlPurpose('db'))
