@@ -22,6 +22,7 @@ describe.skipIf(why)(`a project's guest${why}`, { timeout: 3_600_000 }, () => {
       'link wireguard': 'works',
       'NET_ADMIN iptables-legacy nat': 'works',
       'NET_ADMIN ip6tables-legacy nat': 'works',
+      'process oom_score_adj': '0',
       'setting kernel.modprobe': '/sbin/modprobe',
       'setting fs.inotify.max_user_watches': '1048576',
       'setting net.netfilter.nf_conntrack_max': '262144',

@@ -30,7 +30,7 @@ const KNOWN: Readonly<Record<string, readonly RegExp[]>> = {
   ],
   'The guest allows more here.': [
     /\.conf\.\w+\.(?:accept_source_route|promote_secondaries|rp_filter)$|^setting fs\.protected_/,
-    /^cgroup pids\.max$|^sysfs kernel\/security|^process oom_score_adj$/,
+    /^cgroup pids\.max$|^sysfs kernel\/security/,
     /^NET_ADMIN ip6tables-legacy |^setting vm\.overcommit_memory$/,
   ],
   "These follow from the guest's memory, which they protect.": [

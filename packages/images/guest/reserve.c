@@ -180,6 +180,14 @@ static int has_argument(char **arguments, const char *word) {
   return 0;
 }
 
+/* A command in a container would otherwise inherit the engine's protection from the OOM killer. */
+static void give_up_protection(void) {
+  int file = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+  if (file < 0) return;
+  if (write(file, "0", 1) < 0) perror("oom_score_adj");
+  close(file);
+}
+
 /*
  * Images come and go between the starts and ends of containers, so the limits are renewed at both.
  * A failure must not keep a container from starting, and the boot has already reported it.
@@ -190,6 +198,7 @@ static int wrap_runtime(const char *name, int count, char **arguments) {
     if (access(DISKS[0].report, F_OK) == 0) limit_disks();
     if (is_start) limit_layer(arguments[count - 1]);
   }
+  if (has_argument(arguments, "exec")) give_up_protection();
   char path[PATH_MAX];
   snprintf(path, sizeof path, "/usr/bin/%s", name);
   if (access(path, X_OK) < 0) snprintf(path, sizeof path, "/usr/sbin/%s", name);
