@@ -64,7 +64,8 @@ async function createMembers(count: number, standbysMin: number) {
   expect(await countOn()).toBe(1)
   await Promise.all([...running.values()].map(({ memory }) => memory!.ready()))
   const erase = (index: number) => rm(join(root, String(index)), { recursive: true })
-  return { addresses, erase, start, stop, openMember, openMemory, countOn }
+  const messages = (): string[] => [...running.values()].map((one) => one.cluster.status().message)
+  return { addresses, erase, start, stop, openMember, openMemory, countOn, messages }
 }
 
 it("a rolling restart that waits only for the store's ready loses nothing", LONG, async () => {
@@ -100,11 +101,11 @@ it('leaving members are removed only when one that stays holds the memory', LONG
   const members = await createMembers(3, 0)
   const cluster = await members.openMember(0, [0])
   await cluster.ready()
-  const second = await members.start(1, [0])
+  await members.start(1, [0])
   const leaving = [members.addresses[1], members.addresses[2]].sort()
   await vi.waitFor(() => expect(cluster.changes.leaving()).toEqual(leaving), PATIENCE)
-  const isHeld = ({ message }: { message: string }): boolean => message.includes('memory count')
-  await vi.waitUntil(() => [cluster, second].some((one) => isHeld(one.status())), PATIENCE)
+  // The record may still name the stopped holder. Then only the primary knows of the obstacle.
+  await vi.waitFor(() => expect(members.messages().join()).toContain('memory count'), PATIENCE)
   await members.openMemory(0)
   await cluster.ready()
   await Promise.all([1, 2].map(members.stop))
