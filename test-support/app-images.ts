@@ -18,24 +18,34 @@ interface Recipe {
   readonly writable?: readonly string[]
   /** Completes the root file system. */
   readonly finish?: (root: string) => void
+  /** Patterns of further paths to leave out. An emulated guest loads only about 1 MB/s. */
+  readonly unused?: readonly string[]
   /** The field `config` of the image's configuration. */
   readonly config: object
 }
 
 const PATH = 'PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 const ACCOUNTS = { root: 0, 'www-data': 33, mysql: 999, app: 1_000, mosquitto: 1_883 }
-const UNUSED = ['doc', 'man', 'locale', 'info', 'perl', 'fonts'].map((name) => `usr/share/${name}`)
+const UNUSED = [
+  ...['dev', '{,usr/}lib/{,*/}systemd', 'usr/bin/perl*', 'usr/lib/*/{gconv,perl*,libperl*}'],
+  'usr/share/{doc,man,locale,info,perl*,fonts,javascript,nodejs,X11,maven-repo,zoneinfo/right}',
+]
 const NODE_RED = 'node-red@4.1.18'
 
 const RECIPES = {
   probe: { packages: ['iproute2', 'iptables', 'kmod'], writable: ['mnt'], config: {} },
   wordpress: {
     packages: [
-      ...['apache2-bin', 'libapache2-mod-php8.2', 'php8.2-mysql', 'php8.2-opcache', 'php8.2-gd'],
+      ...['apache2-bin', 'libapache2-mod-php8.2', 'php8.2-mysql', 'php8.2-opcache'],
       ...['wordpress', 'wordpress-theme-twentytwentythree', 'media-types', 'tzdata'],
     ],
     writable: ['var/www/html'],
     finish: moveWordPress,
+    unused: [
+      ...['usr/share/wordpress', 'usr/src/wordpress/.htaccess', 'usr/share/apache2/icons'],
+      ...['usr/bin/{mariadb*,my*,aria_*,perror,replace,resolve*,php*}', 'usr/lib/file'],
+      'usr/lib/*/lib{x265,SvtAv1Enc,aom,rav1e,dav1d}.*',
+    ],
     config: {
       ...{ Entrypoint: ['entrypoint'], StopSignal: 'SIGWINCH' },
       Cmd: ['apache2', '-f', '/etc/apache2/apache2.conf', '-DFOREGROUND'],
@@ -44,12 +54,14 @@ const RECIPES = {
   mariadb: {
     packages: ['mariadb-server-core', 'mariadb-client-core'],
     writable: ['run/mysqld', 'var/lib/mysql'],
+    unused: ['usr/bin/{mariadb-*,innochecksum,my_print_defaults,resolveip}'],
     config: { User: 'mysql', Entrypoint: ['entrypoint'], Cmd: ['mariadbd'] },
   },
   'node-red': {
     packages: ['libstdc++6', 'libatomic1'],
     writable: ['data'],
     finish: addNodeRed,
+    unused: ['opt/**/*.{map,ts,mts,cts,md}', 'opt/node-red/node_modules/npm/{docs,man}'],
     config: {
       ...{ User: 'app', WorkingDir: '/opt/node-red' },
       Cmd: ['node', 'node_modules/node-red/red.js', '--userDir', '/data', 'flows.json'],
@@ -66,6 +78,7 @@ const RECIPES = {
     packages: ['git', 'bash'],
     writable: ['data'],
     finish: (root) => addCondaProgram(root, 'gitea'),
+    unused: ['usr/{bin,lib/git-core}/{scalar,git-{shell,daemon,http-*,imap-*,remote-*,sh-*}}'],
     config: {
       ...{ User: 'app', Entrypoint: ['entrypoint'], Cmd: ['gitea', 'web'] },
       Env: [PATH, 'GITEA_WORK_DIR=/data', 'USER=app'],
@@ -74,6 +87,7 @@ const RECIPES = {
   prometheus: {
     packages: ['prometheus', 'prometheus-node-exporter'],
     writable: ['prometheus'],
+    unused: ['usr/bin/promtool'],
     config: {
       ...{ User: 'app', WorkingDir: '/etc/prometheus' },
       Cmd: ['prometheus', '--config.file=prometheus.yml', '--storage.tsdb.path=/prometheus'],
@@ -83,6 +97,7 @@ const RECIPES = {
     packages: ['openjdk-17-jre-headless', 'tomcat10', 'tomcat10-examples'],
     writable: ['logs', 'temp', 'work', 'webapps'].map((name) => `srv/tomcat/${name}`),
     finish: setUpTomcat,
+    unused: ['usr/lib/jvm/*/lib/{ct.sym,server/classes_nocoops.jsa}'],
     config: {
       Cmd: ['/usr/share/tomcat10/bin/catalina.sh', 'run'],
       Env: [PATH, 'JAVA_HOME=/usr/lib/jvm/java-17-openjdk-amd64', 'CATALINA_BASE=/srv/tomcat'],
@@ -108,13 +123,13 @@ export type ImageName = keyof typeof RECIPES
 
 /** Returns the path of the archive of `apps/NAME:1`, in the format of `docker save`. */
 export async function prepareImage(name: ImageName): Promise<string> {
-  const { packages, writable = [], finish, config }: Recipe = RECIPES[name]
+  const { packages, writable = [], finish, unused = [], config }: Recipe = RECIPES[name]
   const own = join(import.meta.dirname, 'app-files', name)
   const files = fs.globSync('**/*', { cwd: own, withFileTypes: true }).filter((one) => one.isFile())
   const texts = files.map((one) => fs.readFileSync(join(one.parentPath, one.name), 'utf8')).sort()
   // A test runner rewrites the text of functions, so this file stands for that of `finish`.
   const code = String(finish && fs.readFileSync(import.meta.filename, 'utf8'))
-  const version = hash('sha256', JSON.stringify([RECIPES[name], code, texts]))
+  const version = hash('sha256', JSON.stringify([RECIPES[name], UNUSED, code, texts]))
   await using build = await openBuildContext({})
   const made = await build.cache.getOrBuild(`app-${name}-${version.slice(0, 16)}`, async (to) => {
     const root = join(to, 'root')
@@ -124,7 +139,7 @@ export async function prepareImage(name: ImageName): Promise<string> {
     addBase(root, writable)
     finish?.(root)
     if (files.length > 0) fs.cpSync(own, root, { recursive: true })
-    for (const path of [...UNUSED, 'dev']) remove(join(root, path))
+    for (const path of fs.globSync([...UNUSED, ...unused], { cwd: root })) remove(join(root, path))
     const image = { tag: `apps/${name}:1`, config: { Env: [PATH], ...config } }
     await archiveRoot({ root, archivePath: join(to, 'image.tar'), ...image }, build)
     remove(root)
@@ -159,11 +174,15 @@ function addBase(root: string, writable: readonly string[]): void {
 /** Copies a program of conda-forge with its libraries, which it finds in `../lib`. */
 function addCondaProgram(root: string, name: string): void {
   const program = join(programDirectory('app-programs'), name)
-  fs.copyFileSync(program, join(root, 'usr/local/bin', name))
+  addStripped(program, join(root, 'usr/local/bin'))
   const libraries = execFileSync('ldd', [program], { encoding: 'utf8' })
   fs.mkdirSync(join(root, 'usr/local/lib'), { recursive: true })
   for (const [path] of libraries.matchAll(/\S+\/app-programs\/\S+/g))
-    fs.copyFileSync(path, join(root, 'usr/local/lib', basename(path)))
+    addStripped(path, join(root, 'usr/local/lib'))
+}
+
+function addStripped(file: string, directory: string): void {
+  runTool('strip', ['-o', join(directory, basename(file)), file])
 }
 
 /** Debian's WordPress links to other packages, whereas the official image has it in one piece. */
@@ -171,13 +190,10 @@ function moveWordPress(root: string): void {
   const script = 'find -L /usr/share/wordpress -type l -exec rm {} + && cp -rL "$0" "$1"'
   fs.mkdirSync(join(root, 'usr/src'), { recursive: true })
   runTool('chroot', [root, 'sh', '-c', script, '/usr/share/wordpress', '/usr/src/wordpress'])
-  const clients = fs.globSync('usr/bin/{mariadb,my,aria_}*', { cwd: root })
-  for (const path of ['usr/share/wordpress', 'usr/src/wordpress/.htaccess', ...clients])
-    remove(join(root, path))
 }
 
 function addNodeRed(root: string): void {
-  fs.copyFileSync(process.execPath, join(root, 'usr/local/bin/node'))
+  addStripped(process.execPath, join(root, 'usr/local/bin'))
   const options = ['--silent', '--ignore-scripts', '--omit=dev', '--omit=optional']
   runTool('npm', ['install', ...options, '--prefix', join(root, 'opt/node-red'), NODE_RED], root)
 }
