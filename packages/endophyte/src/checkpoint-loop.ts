@@ -420,6 +420,7 @@ export class CheckpointLoop {
     let isIdle = false
     const idle = (): void => {
       isIdle = true
+      this.#pacing.idled()
       this.wake()
     }
     let unwatch: (() => void) | undefined

@@ -151,6 +151,11 @@ export class GuestPacing {
     this.#transfer.carried(bytes, this.#deps.clock.now())
   }
 
+  /** Reports that a checkpoint is due because the guest is idle. */
+  idled(): void {
+    this.#transfer.idled()
+  }
+
   /** Starts throttling the guest progressively for a migration. Returns the deadline. */
   converge(): MonotonicMs {
     const { profile } = this.pacing

@@ -6,6 +6,9 @@
  * This rule adds to the one for an idle guest, and makes transfers about a third faster. Alone, it
  * gives half the rate of both. It can keep a busy guest paused for up to half of the time. A sender
  * that paces its packets, as BBR does, leaves no gaps and gains nothing.
+ *
+ * A guest that encrypts has gaps within a window, and each checkpoint costs about 50 KiB of its
+ * kernel's bookkeeping. So in a guest that was idle recently, only a large window ends at a gap.
  */
 import type { MonotonicMs } from '@mycelium/interface'
 
@@ -19,11 +22,16 @@ export const TRANSFER_BYTES_MIN: number = 32 * 1024
  * window, and a longer one delays the next window.
  */
 const GAP_PAUSES = 0.5
+/** After this many checkpoints without an idle moment, a guest counts as never idle. */
+export const BUSY_CHECKPOINTS: number = 8
+/** The size of a large window. */
+export const WINDOW_BYTES_MIN: number = 512 * 1024
 
 export class TransferDetector {
   #bytes = 0
   #bytesBefore = 0
   #carriedAt: MonotonicMs = -Infinity
+  #sinceIdle = Infinity
 
   /** True if enough has moved since the last checkpoint, or just before it. */
   get isTransferring(): boolean {
@@ -36,8 +44,14 @@ export class TransferDetector {
     this.#carriedAt = now
   }
 
+  /** Records that the guest was found idle. */
+  idled(): void {
+    this.#sinceIdle = 0
+  }
+
   /** Records that a checkpoint was taken. */
   captured(): void {
+    this.#sinceIdle++
     this.#bytesBefore = this.#bytes
     this.#bytes = 0
   }
@@ -48,6 +62,7 @@ export class TransferDetector {
    */
   checkpointAt(last: { readonly resumedAt: MonotonicMs; readonly pauseMs: number }): MonotonicMs {
     if (!this.isTransferring) return Infinity
+    if (this.#sinceIdle < BUSY_CHECKPOINTS && this.#bytes < WINDOW_BYTES_MIN) return Infinity
     return Math.max(this.#carriedAt + GAP_PAUSES * last.pauseMs, last.resumedAt + last.pauseMs)
   }
 }

@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest'
-import { TRANSFER_BYTES_MIN, TransferDetector } from '../../src/core/transfer-detector.ts'
+import {
+  BUSY_CHECKPOINTS,
+  TRANSFER_BYTES_MIN,
+  TransferDetector,
+  WINDOW_BYTES_MIN,
+} from '../../src/core/transfer-detector.ts'
 
 const last = { resumedAt: 100, pauseMs: 10 }
 
@@ -27,4 +32,22 @@ test('a transfer ends with the first checkpoint that has little traffic', () => 
   expect(detector.isTransferring).toBe(true)
   detector.captured()
   expect(detector.isTransferring).toBe(false)
+})
+
+test('a small window does not end at a gap while the guest was idle recently', () => {
+  const detector = new TransferDetector()
+  detector.idled()
+  for (let count = 0; count < BUSY_CHECKPOINTS; count++) {
+    detector.carried(TRANSFER_BYTES_MIN, 200)
+    expect(detector.checkpointAt(last)).toBe(Infinity)
+    detector.captured()
+  }
+  expect(detector.checkpointAt(last)).toBe(205)
+})
+
+test('a large window ends at a gap in any guest', () => {
+  const detector = new TransferDetector()
+  detector.idled()
+  detector.carried(WINDOW_BYTES_MIN, 200)
+  expect(detector.checkpointAt(last)).toBe(205)
 })
