@@ -41,6 +41,9 @@ async function measure(lan: DrillLan, { folder }: LanFiles): Promise<object[]> {
   const empty = await measureIdle(lan, [], WAIT_MS / 10)
   const measureAndRemove = async (name: string) => {
     const costs = costsOf(await measureIdle(lan, [name], WAIT_MS), empty)
+    // A run takes over an hour, so its figures must outlast a later failure.
+    for (const [what, [unit, samples]] of costs)
+      console.error(`  ${name}: ${what}: ${median(samples).toFixed(2)} ${unit}`)
     await at.type(['rm', name, '--yes'])
     return costs
   }
