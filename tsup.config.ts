@@ -91,7 +91,7 @@ export default defineConfig(
   libraries.map((name): Options => ({
     format: 'esm',
     platform: 'node',
-    target: 'node22',
+    target: 'node26',
     sourcemap: true,
     dts: false, // Declarations come from `tsc -b`.
     clean: false, // Cleaning would delete the declarations.

@@ -27,7 +27,6 @@ export type Need =
   | 'registry'
   | 'spin'
   | 'vnc'
-  | 'wine'
 
 /** One run of a script of package.json. */
 export interface Step {

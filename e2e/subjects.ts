@@ -402,7 +402,7 @@ export const SUBJECTS: readonly Subject[] = [
     name: 'packaging',
     packages: ALL,
     // The example in the README of `ceph` starts a cluster.
-    needs: ['root', 'arm64', 'ceph', 'wine'],
+    needs: ['root', 'arm64', 'ceph', 'mmdebstrap'],
     reads: [
       'scripts/{build,package}/**',
       'README.md',

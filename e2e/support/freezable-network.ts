@@ -1,7 +1,6 @@
 /** Daemons whose data directories are file systems that a test can freeze. It needs root. */
 import { mkdirSync } from 'node:fs'
 import { type FullStatus, LoopDisk, thawAtEnd } from '@mycelium/drills/testing'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { expect, vi } from 'vitest'
 import { must, mycelium, Place } from '../../packages/node/test/commands-kit.ts'
 import { PATIENCE } from '../../packages/node/test/volumes-kit.ts'

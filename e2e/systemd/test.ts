@@ -34,7 +34,7 @@ const EMULATED_PARTS: readonly string[] = ['vm', 'reach', 'upgrade']
 const GUEST_TIMEOUT_MS = 60 * 60_000
 const PACKAGES = [
   ...['systemd-sysv', 'udev', 'dbus', 'linux-image-cloud-amd64', 'qemu-system-x86', 'iproute2'],
-  ...['dnsmasq-base', 'passt', 'apparmor', 'openssh-client', 'wireguard-tools'],
+  ...['dnsmasq-base', 'passt', 'apparmor', 'openssh-client', 'wireguard-tools', 'libatomic1'],
 ].join()
 const KERNEL_ARGUMENTS = [
   'root=/dev/vda rw console=ttyS0',

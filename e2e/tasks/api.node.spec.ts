@@ -13,7 +13,6 @@ import {
 } from '@mycelium/component'
 import { NAMESPACES_PREFIX, namespaceStore } from '@mycelium/component/records'
 import { createTestNetwork, type TestNode } from '@mycelium/component/testing'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { loadWasiHost } from '@mycelium/processes/component'
 import type { CommandOutcome, WasiHostLoader } from '@mycelium/tasks'
 import { type TaskCaller, tasksComponentWith, type TasksOfNode } from '@mycelium/tasks/component'

@@ -23,7 +23,7 @@ import { embedThread, THREAD_ENTRY_PATH } from './program-thread.ts'
 
 const sources = join(root, 'packages/node/src')
 const dist = join(root, 'packages/node/dist')
-const target = 'node22.18'
+const target = 'node26'
 
 /**
  * The target size of a part before minification. To parse a part, V8 takes ten times its size from
@@ -119,6 +119,8 @@ async function split(slices: readonly Slice[]): Promise<readonly OutputChunk[]> 
     preserveEntrySignatures: 'allow-extension',
     plugins: [polyfillInPlace, withoutSshAddons, withProgramThread, withPlainExports],
     external: ['bufferutil', 'utf-8-validate'],
+    // The re-exports of our packages form cycles between chunks, which rule this optimization out.
+    experimental: { chunkOptimization: { avoidRedundantChunkLoads: false } },
     transform: {
       target,
       define: {

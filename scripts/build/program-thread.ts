@@ -14,7 +14,7 @@ export async function embedThread(path: string): Promise<string> {
     input: join(dirname(path), 'thread-main.ts'),
     platform: 'node',
     resolve: { conditionNames: ['@mycelium/source', 'node', 'default'] },
-    transform: { target: 'node22.18' },
+    transform: { target: 'node26' },
     write: false,
     output: { format: 'cjs', strict: true, minify: true, comments: false },
   })

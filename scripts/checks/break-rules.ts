@@ -235,14 +235,6 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
     ['any', shell('any'), append('export type A = any'), 'no-explicit-any'],
     ['console', shell('console'), append('console.log(1)\nexport {}'), 'no-console'],
     ['default export', shell('default'), append('export default 1'), 'no-restricted-exports'],
-    [
-      'using in a loop',
-      shell('using'),
-      append(
-        'for (const one of [{ [Symbol.dispose]: () => {} }]) {\n  using _one = one\n}\nexport {}',
-      ),
-      'The bundler throws an error again',
-    ],
     ['export *', shell('star'), append("export * from 'node:fs'"), 'Name what is exported'],
     [
       'clock in a core',

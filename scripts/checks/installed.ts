@@ -110,7 +110,7 @@ function makePackage(folder: string): void {
 /** Returns the oldest Node version that the packages support. All must name the same one. */
 export function oldestNode(): string {
   const promises = new Set(published.map(({ engines }) => engines.node))
-  const [, version] = /^>=(\d+[.]\d+)$/.exec([...promises].join()) ?? []
+  const [, version] = /^>=(\d+)$/.exec([...promises].join()) ?? []
   if (version === undefined) throw new Error(`packages differ in engines: ${[...promises].join()}`)
-  return `${version}.0`
+  return `${version}.0.0`
 }

@@ -12,7 +12,6 @@ interface Rule {
 }
 
 const COLUMNS_MAX = 100
-const LOOPS = 'ForStatement, ForOfStatement, ForInStatement, WhileStatement, DoWhileStatement'
 /** Matches "door" and "house" as a word of a name, in any of our cases. */
 const FORMER_WORD = '/(^door|^house|Door|House)s?([A-Z]|$)|(^|_)(DOOR|HOUSE)S?(_|$)/'
 /** The names that `@mycelium/spores/component` still exports for users of earlier releases. */
@@ -38,10 +37,6 @@ function forbid(selector: string, message: string): Rule {
 const rules: Readonly<Record<string, Rule>> = {
   'max-len': maxLen,
   'no-export-all': forbid('ExportAllDeclaration', 'Name what is exported.'),
-  'no-using-in-loop': forbid(
-    `:matches(${LOOPS}) VariableDeclaration[kind=/using$/]`,
-    'The bundler throws an error again in all later rounds: make it a function.',
-  ),
   'no-current-date': forbid(
     'NewExpression[callee.name="Date"][arguments.length=0]',
     'src/core/ is deterministic: take it as an argument.',

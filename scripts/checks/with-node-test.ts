@@ -140,7 +140,7 @@ test('packing a package builds it first, or says what packs it', () => {
   const byNpm = prepack('npm/11.19.1 node/v20.20.2 linux x64 workspaces/false')
   assert.deepEqual([byNpm.status, byNpm.stdout], [1, ''])
   assert.match(byNpm.stderr, /^[^\n]*; try: npx pnpm@1\.2\.3 pack\n$/)
-  const byPnpm = prepack('pnpm/12.21.0 npm/? node/v24.21.0 linux x64')
+  const byPnpm = prepack('pnpm/12.31.0 npm/? node/v26.15.1 linux x64')
   assert.deepEqual([byPnpm.status, byPnpm.stdout], [0, ''])
   assert.match(byPnpm.stderr, /built: .* build\n$/)
 })

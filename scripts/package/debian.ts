@@ -76,7 +76,7 @@ function librariesOf(tree: string): readonly string[] {
     .flatMap((file) => newestSymbols(file).get('GLIBC') ?? [])
     .reduce((newest, one) => (isNewer(one, newest) ? one : newest))
   const [gcc] = execFileSync('g++', ['-dumpversion'], { encoding: 'utf8' }).trim().split('.')
-  return [`libc6 (>= ${glibc})`, 'libgcc-s1', `libstdc++6 (>= ${gcc})`]
+  return [`libc6 (>= ${glibc})`, 'libatomic1', 'libgcc-s1', `libstdc++6 (>= ${gcc})`]
 }
 
 function controlOf(

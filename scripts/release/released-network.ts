@@ -28,6 +28,10 @@ export const EDGE_ADDRESS = '203.0.113.9'
 export const PROGRAM = 'packages/node/dist/bin.js'
 export const CURRENT_PROGRAM: string = join(root, PROGRAM)
 
+/** Returns the Node that the checkout of a program pins. The Debian package of a release has it. */
+const nodeOf = (program: string): string =>
+  join(program.slice(0, -PROGRAM.length), `node_modules/node-linux-${process.arch}/bin/node`)
+
 /** Bounds a wait that involves no guest. It takes seconds, unless the machine is overloaded. */
 const WAIT_MS_MAX = 180_000
 /** Bounds one command. The slowest is a deploy under emulation, which takes minutes. */
@@ -239,7 +243,7 @@ export class Network implements AsyncDisposable {
     const data = isRemote ? [] : ['--data-dir', join(DIRECTORY, node)]
     // `exec` passes all words after the service's name to the container.
     const line = words[0] === 'exec' ? words.toSpliced(1, 0, ...data) : [...words, ...data]
-    return [`--net=/run/netns/${node}`, process.execPath, program, ...line]
+    return [`--net=/run/netns/${node}`, nodeOf(program), program, ...line]
   }
 
   #execute(node: string, words: readonly string[], input: string): Promise<Outcome> {

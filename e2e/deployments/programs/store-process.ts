@@ -1,7 +1,6 @@
 /** A member of a store with a memory and a volume, or a client of the store. Each is a register. */
 import { flushCompileCache } from 'node:module'
 import { setTimeout } from 'node:timers/promises'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { Serial } from '@mycelium/interface/serial'
 import { replicate } from '@mycelium/ram'
 import { connectStore, openStore, type Store, type StoreClient } from '@mycelium/spores'

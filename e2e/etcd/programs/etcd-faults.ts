@@ -19,7 +19,6 @@ import {
   Formation,
   unexplainedKey,
 } from '@mycelium/drills/testing'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { BUNDLE } from '../../../packages/node/test/bundle.ts'
 import type { Seen } from './etcd-callers.ts'
 

@@ -1,7 +1,7 @@
 /** Checks chains of incremental backups against the disk, while it changes and grows. */
 import assert from 'node:assert/strict'
 import { shortOrLong } from '@mycelium/test-support/long-form'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'vitest'
 import { BLOB_BYTES } from '../src/constants.ts'
 import { type ByteRange, createRepository } from '../src/index.ts'
@@ -29,7 +29,7 @@ const day = fc.record({
 test('every backup restores the disk as it was', async () => {
   await using repository = await createRepository(newFolder(), { passphrase })
   const days = fc.array(day, { minLength: 2, maxLength: 3 })
-  const check = fc.asyncProperty(near(0, 1, 17, 18), days, async (sizeBytes, days) => {
+  const check = fc.property(near(0, 1, 17, 18), days, async (sizeBytes, days) => {
     const disk = blankDisk(sizeBytes)
     let since: string | undefined
     for (const { growth, changes, isParentRemoved } of days) {

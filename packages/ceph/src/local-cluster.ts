@@ -4,7 +4,6 @@ import { once } from 'node:events'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import type { CephCluster } from './core/cluster.ts'
 
 const STEP_MS_MAX = 300_000

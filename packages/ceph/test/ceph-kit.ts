@@ -3,7 +3,6 @@ import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { NodeId } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createLeaseClient, createLeaseServer } from '@mycelium/lease'
 import { type CephCluster, createCephEngine } from '../src/index.ts'
 

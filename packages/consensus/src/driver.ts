@@ -152,8 +152,7 @@ export class Driver {
 
   #receive(from: NodeId, bytes: Uint8Array): void {
     if (bytes[0] === RESULT_MARK) return
-    const received = this.#received.get(from) ?? { count: 0, bytes: 0 }
-    this.#received.set(from, received)
+    const received = this.#received.getOrInsertComputed(from, () => ({ count: 0, bytes: 0 }))
     this.#wake()
     received.count++
     received.bytes += bytes.length

@@ -21,7 +21,6 @@ import {
 import type { Signer } from '@mycelium/identity'
 import { checkRange } from '@mycelium/interface'
 import { checkFields, checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { Serial } from '@mycelium/interface/serial'
 import { ConsensusClosedError, VoteFolderError } from './errors.ts'
 import { damaged, HEAD_BYTES, Journal, newHead, readAt } from './journal.ts'

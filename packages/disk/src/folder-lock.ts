@@ -4,7 +4,6 @@ import { stat } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { lockByMark, lockByName } from './process-lock.ts'
 import { lockBySocket } from './socket-lock.ts'
 

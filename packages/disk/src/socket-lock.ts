@@ -8,7 +8,6 @@
 import { randomBytes } from 'node:crypto'
 import { access, chmod, mkdir, open, readdir, rename, rm, rmdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { SocketThread } from './socket-thread.ts'
 
 const HELD = 'lock.held'

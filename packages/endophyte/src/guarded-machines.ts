@@ -54,8 +54,7 @@ export class GuardedMachines implements Disposable {
     }
     const { guest, localDisks = [] } = this.#init
     const keep = (path: string): string => {
-      const file = this.#files.get(path) ?? new PinnedFile(path)
-      this.#files.set(path, file)
+      const file = this.#files.getOrInsertComputed(path, () => new PinnedFile(path))
       return file.path
     }
     return {

@@ -9,7 +9,7 @@ import type { Duplex } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { runCompiler } from '@mycelium/test-support/compiler'
 import { root } from '@mycelium/test-support/system'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { FrameStream, STREAM_FRAME_BYTES_MAX, takeFrames } from '../src/core/frame-stream.ts'
 import { probeOffloads, probeQemu } from '../src/index.ts'
@@ -110,7 +110,7 @@ const hex = (frames: readonly Buffer[]): string[] => frames.map((frame) => frame
 
 test('a large segment becomes the frames that the guest would have sent by itself', async () => {
   const sizes = fc.oneof(fc.constant(1_448), fc.integer({ min: 200, max: 0xffff }))
-  const property = fc.asyncProperty(batchOf(fc.tuple(segments(65_000), sizes), 20), async (all) => {
+  const property = fc.property(batchOf(fc.tuple(segments(65_000), sizes), 20), async (all) => {
     const wanted = all.flatMap(([whole, bytes]) =>
       Array.from({ length: Math.ceil(whole.data.length / bytes) }, (_, index) => {
         const [from, to] = [index * bytes, (index + 1) * bytes]
@@ -127,7 +127,7 @@ test('a large segment becomes the frames that the guest would have sent by itsel
 })
 
 test('a checksum is completed if the guest asks for that, and is kept otherwise', async () => {
-  const property = fc.asyncProperty(batchOf(segments(1_400), 100), async (all) => {
+  const property = fc.property(batchOf(segments(1_400), 100), async (all) => {
     const built = all.map((one) => build(one))
     const plain = built.map(({ packet }) => Buffer.from(packet).fill(0, 0, 1))
     expect(hex(await send([...built.map(({ packet }) => packet), ...plain]))).toEqual(
@@ -148,7 +148,7 @@ test('damaged packets neither break the stream nor affect the next', async () =>
       for (const [at, value] of all) packet[at] = value
       return packet.subarray(0, 1 + length)
     })
-  const property = fc.asyncProperty(batchOf(damaged, 500), async (packets) => {
+  const property = fc.property(batchOf(damaged, 500), async (packets) => {
     expect((await send([...packets, LAST.packet])).at(-1)).toEqual(LAST.frame)
   })
   await fc.assert(property, { numRuns: 10 })

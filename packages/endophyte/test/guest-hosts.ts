@@ -10,7 +10,6 @@ import {
   prepareGuestImage,
 } from '@mycelium/images'
 import type { NodeId } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createLeaseClient, createLeaseServer } from '@mycelium/lease'
 import { createSystemRandom } from '@mycelium/identity'
 import { createUnixChannels } from '@mycelium/rhizomorph'

@@ -125,6 +125,7 @@ const askingAboutMax: QemuSpawner = {
       if (socket === undefined) return undefined
       const writable = new PassThrough()
       writable.on('data', (request) => socket.write(String(request).replace('"host"', '"max"')))
+      // @ts-expect-error -- Node documents a pair of its own streams, but its types lack that.
       return Duplex.from({ readable: socket, writable })
     })
     return { ...child, sockets }

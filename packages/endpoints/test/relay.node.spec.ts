@@ -5,7 +5,6 @@ import { createServer, type IncomingMessage, request, type Server } from 'node:h
 import { type AddressInfo, connect, type Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import type { BulkChannel } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import type { LinkedChannel } from '@mycelium/rhizomorph'
 import { MemberNet, type NetMember } from '@mycelium/rhizomorph/testing'
 import { afterEach, expect, it } from 'vitest'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { DATA_BYTES_MAX, STREAM_ID_MAX, WINDOW_BYTES_MAX } from '../src/constants.ts'
 import type { MuxFrame, ResetCode } from '../src/core/mux-types.ts'
@@ -50,8 +50,8 @@ const head = (type: number, flags = 0, stream = 1): number[] => [
 ]
 
 describe('stream frames', () => {
-  it('round-trip through encoding and decoding', () => {
-    fc.assert(
+  it('round-trip through encoding and decoding', async () => {
+    await fc.assert(
       fc.property(frame, (made) => {
         const expected =
           made.type === 'data' ? { ...made, parts: [Buffer.concat(made.parts)] } : made
@@ -110,9 +110,9 @@ describe('stream frames', () => {
     })
   })
 
-  it('corrupted frames decode as other frames or throw only StreamFrameError', () => {
+  it('corrupted frames decode as other frames or throw only StreamFrameError', async () => {
     const damaged = fc.tuple(frame, fc.nat(), fc.integer({ min: 0, max: 255 }), fc.nat())
-    fc.assert(
+    await fc.assert(
       fc.property(damaged, ([made, at, value, cut]) => {
         const bytes = bytesOf(made)
         bytes[at % Math.min(bytes.byteLength, 12)] = value
@@ -130,8 +130,8 @@ describe('stream frames', () => {
 })
 
 describe('bundles', () => {
-  it('round-trip their frames, which share no buffer after decoding', () => {
-    fc.assert(
+  it('round-trip their frames, which share no buffer after decoding', async () => {
+    await fc.assert(
       fc.property(fc.array(frame, { minLength: 1 }), (made) => {
         const bundle = encodeBundle(made.map(encodeFrame))
         const got = decodeFrames(bundle)

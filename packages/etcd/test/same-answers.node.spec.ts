@@ -2,7 +2,7 @@
  * A differential test: etcd and a follower get the same calls, and must give the same responses.
  */
 import { hash } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { NO_STOCK_PROGRAMS } from '@mycelium/test-support/stock-programs'
 import { type Call, CALLS, rpc } from './calls.ts'
@@ -116,7 +116,7 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`same responses as real etcd${NO_STOCK_PROGRA
     for (let round = 0; round < 30; round++) {
       const { header } = await both[1].client.kv.range(everything)
       const seed = (fc.readConfigureGlobal().seed ?? Date.now()) + round
-      const calls = fc.sample(randomCalls(Number(header.revision)), { numRuns: 20, seed })
+      const calls = await fc.sample(randomCalls(Number(header.revision)), { numRuns: 20, seed })
       for (const call of calls) await expectSame(call)
     }
     await expectSame(rpc('put', { key: Buffer.from('last') }))

@@ -1,5 +1,5 @@
 import { tmpdir } from 'node:os'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createSystemClock, measureCapabilities, parseCapabilities } from '../src/index.ts'
 
@@ -62,8 +62,8 @@ describe('parsing received capabilities', () => {
     expect(() => parseCapabilities(value)).toThrow(expect.objectContaining(error))
   })
 
-  it('any JSON yields a valid record or the expected error', () => {
-    fc.assert(
+  it('any JSON yields a valid record or the expected error', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), fc.constantFrom(...Object.keys(record)), (value, key) => {
         for (const candidate of [value, { ...record, [key]: value }]) {
           try {

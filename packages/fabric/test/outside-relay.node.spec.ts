@@ -1,7 +1,6 @@
 import { RELAY_V2_HOP_CODEC } from '@libp2p/circuit-relay-v2'
 import { peerIdFromPrivateKey, peerIdFromString } from '@libp2p/peer-id'
 import type { NodeId } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { type Fabric, type FabricInit, startOutsideRelay } from '../src/index.ts'
 import { ElasticClock, isUp, newFabric, newKey, whenever } from './kit/hosts.ts'

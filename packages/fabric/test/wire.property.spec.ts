@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { encodeFrame, type Frame, FrameReader } from '../src/wire.ts'
 
@@ -47,8 +47,8 @@ function readAll(stream: Uint8Array, cuts: readonly number[], max = MESSAGE_BYTE
 }
 
 describe('frames', () => {
-  it('round-trip, however the stream is split', () => {
-    fc.assert(
+  it('round-trip, however the stream is split', async () => {
+    await fc.assert(
       fc.property(fc.array(frame), fc.array(fc.nat()), (frames, cuts) => {
         const stream = Buffer.concat(frames.map(encode))
         expect(readAll(stream, cuts)).toEqual(frames)
@@ -63,8 +63,8 @@ describe('frames', () => {
     expect(read).toEqual({ kind: 'message', bytes: Uint8Array.of(1, 2) })
   })
 
-  it('any bytes yield frames or ERR_FABRIC_FRAME, and no other error', () => {
-    fc.assert(
+  it('any bytes yield frames or ERR_FABRIC_FRAME, and no other error', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (stream) => {
         const reader = new FrameReader({ messageBytesMax: MESSAGE_BYTES_MAX })
         try {

@@ -114,7 +114,7 @@ async function queryOverTcp(
   let heard: Buffer = Buffer.alloc(0)
   socket.on('error', reject)
   socket.on('close', () => reject(new Error('cut off')))
-  socket.on('data', (bytes) => {
+  socket.on('data', (bytes: Buffer) => {
     heard = Buffer.concat([heard, bytes])
     const end = heard.length < 2 ? Infinity : 2 + heard.readUInt16BE()
     if (heard.length < end) return

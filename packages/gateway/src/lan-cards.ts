@@ -46,8 +46,10 @@ export class LanCards {
   /** Throws the system's error in the cases that `whyNoVirtualIp` reports. */
   open({ name, mac }: LanLink, user: CardUser): CardPort {
     const key = `${name} ${mac}`
-    const card = this.#cards.get(key) ?? new SharedCard(name, () => this.#cards.delete(key))
-    this.#cards.set(key, card)
+    const card = this.#cards.getOrInsertComputed(
+      key,
+      () => new SharedCard(name, () => this.#cards.delete(key)),
+    )
     return card.add(user)
   }
 }

@@ -88,7 +88,7 @@ export async function probeAsGuest(
   let hasArrived = false
   const server = createServer((socket) => {
     socket.on('error', () => {}).unref() // passt resets it when it ends
-    socket.on('data', (bytes) => (hasArrived ||= token.equals(bytes)))
+    socket.on('data', (bytes: Buffer) => (hasArrived ||= token.equals(bytes)))
   })
   try {
     await once(server.listen(0, '127.0.0.1'), 'listening')

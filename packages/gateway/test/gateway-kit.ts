@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createSystemClock, createSystemRandom } from '@mycelium/identity'
 import type { Clock, Logger, NodeId } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'
 import { onTestFinished } from 'vitest'
 import {

@@ -34,7 +34,7 @@ async function startServer(
   rest?: (question: Uint8Array) => Uint8Array,
 ): Promise<NameServer> {
   const stream = createServer((socket) => {
-    socket.once('data', (bytes) => {
+    socket.once('data', (bytes: Buffer) => {
       const all = rest?.(bytes.subarray(2)) ?? new Uint8Array()
       socket.end(Uint8Array.of(all.length >> 8, all.length & 0xff, ...all))
     })

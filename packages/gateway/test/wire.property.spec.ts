@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { readBatch } from '../src/core/frame-batch.ts'
 import type { GatewayMessage, HostMessage } from '../src/core/gateway-port.ts'
@@ -48,27 +48,27 @@ const gatewayMessage: fc.Arbitrary<GatewayMessage> = fc.oneof(
 const joined = (parts: readonly Uint8Array[]): Uint8Array => new Uint8Array(Buffer.concat(parts))
 
 describe('messages', () => {
-  it('from hosts round-trip', () => {
-    fc.assert(
+  it('from hosts round-trip', async () => {
+    await fc.assert(
       fc.property(hostMessage, (message) => {
         expect(decodeHostMessage(joined(encodeHostMessage(message)))).toEqual(message)
       }),
     )
   })
 
-  it('from gateways round-trip', () => {
-    fc.assert(
+  it('from gateways round-trip', async () => {
+    await fc.assert(
       fc.property(gatewayMessage, (message) => {
         expect(decodeGatewayMessage(joined(encodeGatewayMessage(message)))).toEqual(message)
       }),
     )
   })
 
-  it('that are corrupted are refused, or decode to a different message', () => {
+  it('that are corrupted are refused, or decode to a different message', async () => {
     const bytes = fc
       .oneof(hostMessage.map(encodeHostMessage), gatewayMessage.map(encodeGatewayMessage))
       .map(joined)
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, fc.nat(), fc.nat(255), fc.nat(), (original, at, value, cut) => {
         const damaged = original.slice(0, original.length - (cut % 3))
         damaged[at % damaged.length] = value

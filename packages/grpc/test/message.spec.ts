@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import Long from 'long'
 import protobuf from 'protobufjs'
 import { expect, it } from 'vitest'
@@ -57,7 +57,7 @@ const all = fc.record({
   key: fc.uint8Array().map((key) => Buffer.from(key).toString('latin1')),
 })
 
-it('binary and JSON encodings interoperate with protobufjs in both directions', () => {
+it('binary and JSON encodings interoperate with protobufjs in both directions', async () => {
   const property = fc.property(all, (value) => {
     const read = Theirs.decode(Ours.encode(value))
     const json = Theirs.toObject(read, { longs: String, bytes: String, enums: String })
@@ -67,10 +67,10 @@ it('binary and JSON encodings interoperate with protobufjs in both directions', 
     expect(Ours.toJson(Ours.decode(written))).toEqual(json)
     expect(Ours.toJson(Ours.fromJson(json, 0))).toEqual(json)
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
-it('arbitrary bytes and JSON are decoded, or rejected with INVALID_ARGUMENT', () => {
+it('arbitrary bytes and JSON are decoded, or rejected with INVALID_ARGUMENT', async () => {
   const near = fc.tuple(all, fc.nat(), fc.nat(255)).map(([value, at, byte]) => {
     const encoded = Ours.encode(value)
     encoded[at % encoded.length] = byte
@@ -91,7 +91,7 @@ it('arbitrary bytes and JSON are decoded, or rejected with INVALID_ARGUMENT', ()
       }
     },
   )
-  fc.assert(property, { numRuns: 300 })
+  await fc.assert(property, { numRuns: 300 })
 })
 
 it('messages can be nested at most 100 levels deep', () => {

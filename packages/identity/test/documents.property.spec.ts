@@ -7,7 +7,7 @@ import {
   encode as encodeWithLibrary,
   rfc8949EncodeOptions,
 } from 'cborg'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { GENESIS_BYTES_MAX } from '../src/constants.ts'
 import { decodeCertificate, encodeCertificate } from '../src/core/certificate.ts'
@@ -194,7 +194,7 @@ const values: fc.Arbitrary<CborValue> = fc.letrec<{ value: CborValue }>((tie) =>
 })).value
 
 describe('canonical CBOR', () => {
-  it('has the same bytes as the deterministic encoding of cborg', () => {
+  it('has the same bytes as the deterministic encoding of cborg', async () => {
     const edges = [24, 2 ** 8, 2 ** 16, 2 ** 32, 2 ** 53 - 2].flatMap((at) => [at - 1, at, at + 1])
     const lengths = edges.slice(0, 9)
     const examples: [CborValue][] = [
@@ -202,7 +202,7 @@ describe('canonical CBOR', () => {
       [lengths.map((length) => ['a'.repeat(length), new Uint8Array(length)])],
       [{ '\u00fc': 1, zz: 2, aaa: 3, '\u{10151}': 4, '\uffffa': 5, 10: 6, z: [[], {}] }],
     ]
-    fc.assert(
+    await fc.assert(
       fc.property(values, (value) => {
         const expected = encodeWithLibrary(value, rfc8949EncodeOptions)
         expect(Buffer.compare(encodeCanonical(value), expected)).toBe(0)
@@ -211,7 +211,7 @@ describe('canonical CBOR', () => {
     )
   })
 
-  it('accepts exactly what cborg decodes to a value with the same canonical encoding', () => {
+  it('accepts exactly what cborg decodes to a value with the same canonical encoding', async () => {
     const attempt = (decode: () => unknown): unknown => {
       try {
         return decode()
@@ -220,7 +220,9 @@ describe('canonical CBOR', () => {
       }
     }
     const random = createSeededRandom(FUZZ_SEED)
-    const samples = fc.sample(values, { numRuns: 1_000, seed: FUZZ_SEED }).map(encodeCanonical)
+    const samples = (await fc.sample(values, { numRuns: 1_000, seed: FUZZ_SEED })).map(
+      encodeCanonical,
+    )
     let accepted = 0
     for (let count = 0; count < FUZZ_INPUTS; count++) {
       const input = damaged(samples[random.below(samples.length)] ?? new Uint8Array(), random)
@@ -236,8 +238,8 @@ describe('canonical CBOR', () => {
     expect(accepted).toBeGreaterThan(FUZZ_INPUTS / 100)
   })
 
-  it('round-trips, whatever the order of keys', () => {
-    fc.assert(
+  it('round-trips, whatever the order of keys', async () => {
+    await fc.assert(
       fc.property(values, (value) => {
         const encoded = encodeCanonical(value)
         const decoded = decodeCanonical(encoded, { bytesMax: 2 ** 20 })
@@ -249,17 +251,17 @@ describe('canonical CBOR', () => {
 })
 
 describe.each(formats)('$name', ({ values: arbitrary, encode, decode }) => {
-  it('round-trips', () => {
-    fc.assert(
+  it('round-trips', async () => {
+    await fc.assert(
       fc.property(arbitrary, (value) => {
         expect(decode(encode(value))).toEqual(value)
       }),
     )
   })
 
-  it('when mutated, is rejected with a typed error or re-encodes to the same bytes', () => {
+  it('when mutated, is rejected with a typed error or re-encodes to the same bytes', async () => {
     const random = createSeededRandom(FUZZ_SEED)
-    const samples = fc.sample(arbitrary, { numRuns: 100, seed: FUZZ_SEED }).map(encode)
+    const samples = (await fc.sample(arbitrary, { numRuns: 100, seed: FUZZ_SEED })).map(encode)
     let accepted = 0
     for (let count = 0; count < FUZZ_INPUTS / formats.length; count++) {
       const input = damaged(samples[random.below(samples.length)] ?? new Uint8Array(), random)
@@ -317,8 +319,8 @@ function damaged(sample: Uint8Array, random: SeededRandom): Uint8Array {
 }
 
 describe('node ids', () => {
-  it('embed the public key', () => {
-    fc.assert(
+  it('embed the public key', async () => {
+    await fc.assert(
       fc.property(key, (publicKey) => {
         expect(publicKeyOf(nodeIdOf(publicKey))).toEqual(publicKey)
       }),
@@ -327,10 +329,10 @@ describe('node ids', () => {
 })
 
 describe('the size limit of a genesis', () => {
-  it('fits the largest genesis', () => {
-    const largest = fc
-      .sample(genesis, { numRuns: 200, seed: FUZZ_SEED })
-      .map((value) => encodeGenesis(value).byteLength)
+  it('fits the largest genesis', async () => {
+    const largest = (await fc.sample(genesis, { numRuns: 200, seed: FUZZ_SEED })).map(
+      (value) => encodeGenesis(value).byteLength,
+    )
     expect(Math.max(...largest) + 17 * 110).toBeLessThan(GENESIS_BYTES_MAX)
   })
 })

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto'
 import { shortOrLong } from '@mycelium/test-support/long-form'
 import { ed25519 } from '@noble/curves/ed25519.js'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createCrypto } from '../src/crypto.ts'
 
@@ -124,11 +124,11 @@ const degenerate: fc.Arbitrary<Signed> = fc.record({
 })
 
 describe('verify', () => {
-  it('matches the reference verification rule', () => {
+  it('matches the reference verification rule', async () => {
     const verdicts = { valid: 0, invalid: 0 }
     // With this weight, about one input in five is valid.
     const inputs = fc.oneof({ arbitrary: signed, weight: 2 }, mutated, degenerate)
-    fc.assert(
+    await fc.assert(
       fc.property(inputs, ({ key, message, signature }) => {
         const isValid = isValidByTheRule(key, message, signature)
         verdicts[isValid ? 'valid' : 'invalid']++
@@ -139,9 +139,9 @@ describe('verify', () => {
     expect(Math.min(verdicts.valid, verdicts.invalid)).toBeGreaterThan(RUNS / 10)
   })
 
-  it('matches noble without ZIP 215, except for signatures valid only with the cofactor', () => {
+  it('matches noble without ZIP 215, except for signatures that need the cofactor', async () => {
     let differences = 0
-    fc.assert(
+    await fc.assert(
       fc.property(signed, ({ key, message, signature, isPlain }) => {
         const noble = ed25519.verify(signature, message, key, { zip215: false })
         const ours = verify(key, message, signature)

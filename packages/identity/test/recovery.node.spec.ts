@@ -1,5 +1,4 @@
 /** Tests the return of a member that was off for a year, with real connections. */
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { publicKeyOf } from '../src/core/ids.ts'
 import type { NodeType } from '../src/core/model.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { encode } from 'cborg'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { NodeId } from '@mycelium/interface'
 import { describe, test } from 'vitest'
 import {
@@ -83,8 +83,8 @@ const reply: fc.Arbitrary<LeaseReply> = fc.oneof(
 const id = fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER })
 
 describe('frames', () => {
-  test('of a client round-trip', () => {
-    fc.assert(
+  test('of a client round-trip', async () => {
+    await fc.assert(
       fc.property(id, request, (number, body) => {
         const frame = encodeLeaseClientFrame({ id: number, request: body })
         const decoded = decodeLeaseClientFrame(frame)
@@ -96,8 +96,8 @@ describe('frames', () => {
     assert.deepEqual(decodeLeaseClientFrame(cancel), { cancel: 5 })
   })
 
-  test('of the server round-trip', () => {
-    fc.assert(
+  test('of the server round-trip', async () => {
+    await fc.assert(
       fc.property(id, reply, (number, body) => {
         const frame = encodeLeaseServerFrame({ id: number, reply: body })
         const decoded = decodeLeaseServerFrame(frame)
@@ -108,8 +108,8 @@ describe('frames', () => {
     )
   })
 
-  test('with a corrupt byte throw a coded error, or decode as another valid frame', () => {
-    fc.assert(
+  test('with a corrupt byte throw a coded error, or decode as another valid frame', async () => {
+    await fc.assert(
       fc.property(request, fc.nat(), fc.integer({ min: 1, max: 255 }), (body, at, flip) => {
         const bytes = encodeLeaseClientFrame({ id: 1, request: body })
         const index = at % bytes.length
@@ -221,8 +221,8 @@ describe('entries', () => {
     },
   )
 
-  test('round-trip, and encode to the same bytes whatever the order of fields', () => {
-    fc.assert(
+  test('round-trip, and encode to the same bytes whatever the order of fields', async () => {
+    await fc.assert(
       fc.property(entry, (value) => {
         const bytes = encodeLeaseEntry(value)
         assert.deepEqual(decodeLeaseEntry(bytes), value)
@@ -262,9 +262,9 @@ describe('a length prefix', () => {
 })
 
 describe('FrameSplitter', () => {
-  test('finds the same frames however the input is split', () => {
+  test('finds the same frames however the input is split', async () => {
     const frames = fc.array(fc.uint8Array({ minLength: 1, maxLength: 40 }), { maxLength: 8 })
-    fc.assert(
+    await fc.assert(
       fc.property(frames, fc.array(fc.integer({ min: 1, max: 30 })), (bodies, sizes) => {
         const bytes = Buffer.concat(
           bodies.flatMap((body) => {

@@ -32,7 +32,6 @@ import {
   type TrustSource,
 } from '@mycelium/identity'
 import type { Clock, Logger } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { openOrReplaceAudit } from './audit-folder.ts'
 
 /** The length of the seed: the first half of a libp2p private key. The rest is the public key. */

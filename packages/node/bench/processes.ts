@@ -6,7 +6,6 @@
 import { chmod, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createWire, DrillNode, Formation } from '@mycelium/drills/testing'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { prepareModule, sampleModule } from '@mycelium/processes'
 import { NamespaceProcess } from '@mycelium/test-support/namespace-process'
 import { useBundleAsProgram } from '@mycelium/test-support/own-program'

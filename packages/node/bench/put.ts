@@ -7,7 +7,6 @@
  */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { median, spread } from '@mycelium/test-support/statistics'
 import type { Store } from './primary/contender.ts'
 import { createEtcdContender } from './primary/etcd.ts'

@@ -74,12 +74,6 @@ export function isInternalRole(): boolean {
 export function tuneEngine(trim: TrimMalloc): void {
   const { setFlagsFromString } = process.getBuiltinModule('node:v8')
   setFlagsFromString('--semi-space-growth-factor=1')
-  // V8 13 lets 128 MiB of new buffers pile up, but starts a full collection at 64 MiB. With this
-  // flag, a minor collection frees them at 16 MiB (https://github.com/nodejs/node/issues/61967).
-  // Measure its effect again for each new major version of V8.
-  if (process.versions.v8.startsWith('13.')) {
-    setFlagsFromString('--scavenger-max-new-space-capacity-mb=4')
-  }
 
   const given = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ')
   // Respect the user's own compiler flags.

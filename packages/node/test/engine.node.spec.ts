@@ -24,16 +24,16 @@ it('an idle process frees old garbage, but only once there is enough of it', () 
   })
 }, 70_000)
 
-it('the young generation grows only under load, and its collections free dead buffers', () => {
+it('the young generation grows only under load, and dead buffers do not pile up', () => {
   const program = fileURLToPath(new URL('programs/garbage.ts', import.meta.url))
   const options = { encoding: 'utf8', timeout: 60_000 } as const
   const { stdout, stderr } = spawnSync(process.execPath, ['--no-warnings', program], options)
   expect(stderr).toBe('')
-  const { idleMib, loadedMib, scavenges } = JSON.parse(stdout) as Record<string, number>
+  const { idleMib, loadedMib, buffersMib } = JSON.parse(stdout) as Record<string, number>
   expect(idleMib).toBeLessThan(16)
   expect(loadedMib).toBeGreaterThan(idleMib!)
   expect(loadedMib).toBeLessThanOrEqual(32)
-  expect(scavenges).toBeGreaterThan(4)
+  expect(buffersMib).toBeLessThan(1_024)
 }, 70_000)
 
 it('the old generation may triple only under load, and only while it is small', () => {

@@ -9,7 +9,6 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { createWire, DrillNode, Formation } from '@mycelium/drills/testing'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import type { Pebble } from '@mycelium/test-support/pebble'
 
 type Wire = Awaited<ReturnType<typeof createWire>>

@@ -2,7 +2,6 @@
 import { constants } from 'node:os'
 import { withRemedy } from '@mycelium/component'
 import { KeyValueUnavailableError } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { explained } from '@mycelium/spores/component'
 import { expect, it } from 'vitest'
 

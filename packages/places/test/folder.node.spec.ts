@@ -4,7 +4,6 @@ import { chmodSync, mkdirSync, readdirSync, renameSync, statSync, writeFileSync 
 import { open, readdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { PLACE_FILE_BYTES_MAX } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { placeCases } from '@mycelium/interface/testing'
 import { afterAll, expect, it, vi } from 'vitest'
 import { openPlace, provePlace } from '../src/index.ts'

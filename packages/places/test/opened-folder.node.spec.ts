@@ -1,7 +1,6 @@
 /** Tests a witness directory behind the cache of an NFS client. */
 import { readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { afterAll, expect, it } from 'vitest'
 import { FileProcess } from '../src/folder/file-process.ts'
 import { OpenedFolder } from '../src/folder/opened-folder.ts'

@@ -1,6 +1,5 @@
 /** Tests witnesses on real WebDAV and S3 servers. */
 import { existsSync } from 'node:fs'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { placeCases } from '@mycelium/interface/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { openFileStore, openPlace, provePlace } from '../src/index.ts'

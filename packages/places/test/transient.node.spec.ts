@@ -2,7 +2,6 @@
 import { hash } from 'node:crypto'
 import type { RequestListener, ServerResponse } from 'node:http'
 import { buffer } from 'node:stream/consumers'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createSystemClock } from '@mycelium/interface/system'
 import { login } from '@mycelium/test-support/place-servers'
 import { afterAll, expect, it } from 'vitest'

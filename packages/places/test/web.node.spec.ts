@@ -2,7 +2,6 @@
 import type { RequestListener } from 'node:http'
 import { inspect } from 'node:util'
 import { PLACE_FILE_BYTES_MAX } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import { BUSY_TRIES_MAX, CALLS_MAX } from '../src/constants.ts'
 import { openPlace } from '../src/index.ts'

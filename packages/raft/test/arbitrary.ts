@@ -1,5 +1,5 @@
 /** Generators of protocol values for property tests. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type {
   Entry,
   LogRecord,

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { ByteReader, ByteWriter, UINT64_MAX, utf8Length, WireError } from '../src/core.ts'
 
@@ -17,8 +17,8 @@ const value = fc.oneof(
   fc.record({ type: fc.constant('flag'), value: fc.boolean() }),
 )
 
-it('every value round-trips, whatever precedes it', () => {
-  fc.assert(
+it('every value round-trips, whatever precedes it', async () => {
+  await fc.assert(
     fc.property(fc.array(value), (values) => {
       const writer = new ByteWriter(1)
       for (const one of values) {
@@ -40,8 +40,8 @@ it('every value round-trips, whatever precedes it', () => {
   )
 })
 
-it('utf8Length is the encoded length of a text, or undefined if it is ill-formed', () => {
-  fc.assert(
+it('utf8Length is the encoded length of a text, or undefined if it is ill-formed', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: codePoint }), fc.nat(0xffff), (text, unit) => {
       const half = text + String.fromCharCode(unit) + text
       for (const one of [text, half]) {
@@ -53,8 +53,8 @@ it('utf8Length is the encoded length of a text, or undefined if it is ill-formed
   )
 })
 
-it('arbitrary bytes are refused, or are the canonical encoding of a number', () => {
-  fc.assert(
+it('arbitrary bytes are refused, or are the canonical encoding of a number', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 12 }), fc.nat(7), (bytes, high) => {
       bytes.forEach((byte, at) => (bytes[at] = at < high ? byte | 0x80 : byte))
       for (const type of ['number', 'bigint'] as const) {

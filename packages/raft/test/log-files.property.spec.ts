@@ -1,5 +1,5 @@
 /** Tests that the log's files recover correctly after crashes, torn writes and corruption. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { FILE_HEAD_BYTES } from '../src/core/file-headers.ts'
 import type { LogItem } from '../src/core/log-items.ts'
@@ -186,9 +186,9 @@ function writeAll(
 }
 
 describe('a log of several files', () => {
-  it('recovers as written, whenever the process ends, and accepts more writes', () => {
+  it('recovers as written, whenever the process ends, and accepts more writes', async () => {
     let begun = 0
-    fc.assert(
+    await fc.assert(
       fc.property(batches, (list) => {
         const { model, disk } = writeAll(list, {
           beforeFrame: (one, frame, [before]) => {
@@ -214,8 +214,8 @@ describe('a log of several files', () => {
     expect(begun).toBeGreaterThan(RUNS)
   })
 
-  it('discards a partially written frame', () => {
-    fc.assert(
+  it('discards a partially written frame', async () => {
+    await fc.assert(
       fc.property(batches, fc.nat(7), (list, way) => {
         writeAll(list, {
           beforeFrame: (disk, frame, [before, after]) => {

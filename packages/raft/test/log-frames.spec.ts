@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ByteWriter } from '../src/core/bytes.ts'
 import { beginFrame, endFrame, type FrameFormat, readFrames } from '../src/core/log-frames.ts'
@@ -39,8 +39,8 @@ function read(
 }
 
 describe('frames in a file', () => {
-  it('round-trip wherever the file is truncated, and the truncation is reported', () => {
-    fc.assert(
+  it('round-trip wherever the file is truncated, and the truncation is reported', async () => {
+    await fc.assert(
       fc.property(formats, contents, first, fc.nat(), (format, list, number, cut) => {
         const whole = fileOf(list, { format, number })
         const file = whole.subarray(0, cut % (whole.length + 1))
@@ -55,8 +55,8 @@ describe('frames in a file', () => {
     )
   })
 
-  it('a flipped bit is corruption unless it is in the padding, and is never returned', () => {
-    fc.assert(
+  it('a flipped bit is corruption unless it is in the padding, and is never returned', async () => {
+    await fc.assert(
       fc.property(formats, contents, fc.nat(), fc.nat(7), (format, list, where, bit) => {
         const all = [...list, Uint8Array.of(1)]
         const file = fileOf(all, { format, number: 1 })
@@ -75,8 +75,8 @@ describe('frames in a file', () => {
     )
   })
 
-  it('any unwritten sectors in the last frame make it torn', () => {
-    fc.assert(
+  it('any unwritten sectors in the last frame make it torn', async () => {
+    await fc.assert(
       fc.property(formats, contents, fc.nat(2 ** 12 - 1), (format, list, unwritten) => {
         const last = new Uint8Array(1_700).fill(7)
         const before = fileOf(list, { format, number: 1 })

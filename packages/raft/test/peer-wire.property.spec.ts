@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   batchPrefix,
@@ -34,7 +34,7 @@ function read<T>(decode: () => T): T | 'refused' {
 }
 
 describe('a peer message', () => {
-  it('round-trips', () => {
+  it('round-trips', async () => {
     const property = fc.property(
       group,
       fc.array(arbitraryMessage, { maxLength: 4 }),
@@ -42,10 +42,10 @@ describe('a peer message', () => {
         expect(decodeBatch(batchOf(name, all), name)).toEqual(all)
       },
     )
-    fc.assert(property, { numRuns: 200 })
+    await fc.assert(property, { numRuns: 200 })
   })
 
-  it('is canonical: accepted bytes re-encode identically', () => {
+  it('is canonical: accepted bytes re-encode identically', async () => {
     const batch = fc.tuple(group, fc.array(arbitraryMessage, { maxLength: 3 }))
     const flips = fc.array(fc.tuple(fc.nat(), fc.integer({ min: 1, max: 255 })), { maxLength: 3 })
     const property = fc.property(batch, flips, fc.nat(), ([name, all], changes, cut) => {
@@ -59,10 +59,10 @@ describe('a peer message', () => {
       if (messages === 'refused' || messages === undefined) return
       expect(batchOf(name, messages)).toEqual(some)
     })
-    fc.assert(property, { numRuns: 500 })
+    await fc.assert(property, { numRuns: 500 })
   })
 
-  it('of random bytes is refused cleanly', () => {
+  it('of random bytes is refused cleanly', async () => {
     const noise = fc.uint8Array({ maxLength: 200 })
     const property = fc.property(group, noise, fc.nat(300), (name, bytes, headLength) => {
       read(() => decodeBatch(bytes, name))
@@ -71,10 +71,10 @@ describe('a peer message', () => {
       const own = Uint8Array.from(Buffer.concat([batchPrefix(name), bytes]))
       read(() => decodeBatch(own, name))
     })
-    fc.assert(property, { numRuns: 500 })
+    await fc.assert(property, { numRuns: 500 })
   })
 
-  it('in chunks is canonical too, and has little overhead', () => {
+  it('in chunks is canonical too, and has little overhead', async () => {
     const piece = fc.record({
       stream: fc.maxSafeNat(),
       number: fc.nat(1_000_000),
@@ -89,17 +89,17 @@ describe('a peer message', () => {
       const headLength = chunk.number === 0 ? chunk.headLength : 0
       expect(decodeChunk(whole, name)).toEqual({ ...chunk, headLength })
     })
-    fc.assert(property, { numRuns: 200 })
+    await fc.assert(property, { numRuns: 200 })
   })
 
-  it('for another group is distinguished from a malformed one', () => {
+  it('for another group is distinguished from a malformed one', async () => {
     const property = fc.property(group, group, (one, other) => {
       fc.pre(Buffer.compare(one, other) !== 0)
       expect(decodeBatch(batchOf(one, []), other)).toBeUndefined()
       const chunk = { stream: 1, number: 0, isLast: true, headLength: 0 }
       expect(decodeChunk(encodeChunkHead(one, chunk), other)).toBeUndefined()
     })
-    fc.assert(property, { numRuns: 100 })
+    await fc.assert(property, { numRuns: 100 })
   })
 
   it('with a snapshot is reassembled without copying its data', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { changed, configOf, isJoint, membershipOf } from '../src/core/membership.ts'
 import { committedIndex, majorityVote, voteResult } from '../src/core/quorum.ts'
@@ -25,8 +25,8 @@ describe('quorums', () => {
   const indexes = fc.dictionary(fc.constantFrom(...IDS), fc.nat(6))
   const votes = fc.dictionary(fc.constantFrom(...IDS), fc.boolean())
 
-  it('an index is committed when a majority of each joint configuration has it', () => {
-    fc.assert(
+  it('an index is committed when a majority of each joint configuration has it', async () => {
+    await fc.assert(
       fc.property(ids, ids, indexes, (incoming, outgoing, has) => {
         const indexOf = (id: string): number => has[id] ?? 0
         const best = (of: ReadonlySet<string>): number => {
@@ -40,8 +40,8 @@ describe('quorums', () => {
     )
   })
 
-  it('a vote is won, irreversibly lost, or pending', () => {
-    fc.assert(
+  it('a vote is won, irreversibly lost, or pending', async () => {
+    await fc.assert(
       fc.property(ids, ids, votes, (incoming, outgoing, given) => {
         const map = new Map(Object.entries(given))
         const some = (of: ReadonlySet<string>, may: (id: string) => boolean): boolean => {
@@ -122,8 +122,8 @@ describe('membership', () => {
     autoLeave: false,
   }
 
-  it('changes like a naive reference implementation, and keeps its invariants', () => {
-    fc.assert(
+  it('changes like a naive reference implementation, and keeps its invariants', async () => {
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 12 }), (changes) => {
         let membership = start
         for (const one of changes) {

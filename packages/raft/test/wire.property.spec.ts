@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
   decodeMessage,
@@ -29,8 +29,8 @@ function isCanonical<T>(
 const messages = { decode: decodeMessage, encode: encodeMessage }
 const records = { decode: decodeRecord, encode: encodeRecord }
 
-it('every message round-trips, and has a description', () => {
-  fc.assert(
+it('every message round-trips, and has a description', async () => {
+  await fc.assert(
     fc.property(message, (one) => {
       expect(decodeMessage(encodeMessage(one))).toEqual(one)
       expect(describeMessage(one)).toMatch(/->/)
@@ -39,8 +39,8 @@ it('every message round-trips, and has a description', () => {
   )
 })
 
-it('every record round-trips', () => {
-  fc.assert(
+it('every record round-trips', async () => {
+  await fc.assert(
     fc.property(record, (one) => {
       expect(decodeRecord(encodeRecord(one))).toEqual(one)
     }),
@@ -48,9 +48,9 @@ it('every record round-trips', () => {
   )
 })
 
-it('altered bytes are refused, or are the canonical encoding of another value', () => {
+it('altered bytes are refused, or are the canonical encoding of another value', async () => {
   const changed = fc.tuple(fc.nat(), fc.nat(255), fc.nat(3))
-  fc.assert(
+  await fc.assert(
     fc.property(
       message,
       record,
@@ -78,8 +78,8 @@ it('altered bytes are refused, or are the canonical encoding of another value', 
   )
 })
 
-it('any bytes are refused or canonical', () => {
-  fc.assert(
+it('any bytes are refused or canonical', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       isCanonical(bytes, messages)
       isCanonical(bytes, records)

@@ -1,7 +1,7 @@
 /** Tests replication under random writes, checkpoints, channel losses and stops. */
 import type { Clock } from '@mycelium/interface'
 import { shortOrLong } from '@mycelium/test-support/long-form'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   type AppliedEpoch,
@@ -193,7 +193,7 @@ describe('random writes, checkpoints and disconnects', () => {
     it(`leave each standby with the image of its checkpoint: ${compression}`, async () => {
       let applied = 0
       await fc.assert(
-        fc.asyncProperty(fc.array(actions, SCRIPT), async (script) => {
+        fc.property(fc.array(actions, SCRIPT), async (script) => {
           await using scene = new Scene(await startPrimary(BYTES, { compression }))
           for (let index = 0; index < STANDBYS; index++) await scene.return(index)
           for (const action of script) await scene.act(action)

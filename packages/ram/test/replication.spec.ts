@@ -1,3 +1,4 @@
+import { randomFillSync } from 'node:crypto'
 import { afterEach, describe, expect, it } from 'vitest'
 import { HEAD_BYTES } from '../src/constants.ts'
 import type { AppliedEpoch, EpochAttachment } from '../src/index.ts'
@@ -194,7 +195,7 @@ describe('bytes by encoding', () => {
     expect(side.primary.stats().encodedBytes).toEqual({ zero: 0, words: 0, raw: 0, lz4: 0 })
     stampPages(side.region, 0, 100)
     await bringInSync(side)
-    crypto.getRandomValues(side.region.buffer.subarray(10 * PAGE, 20 * PAGE)) // raw
+    randomFillSync(side.region.buffer.subarray(10 * PAGE, 20 * PAGE)) // raw
     side.region.buffer[30 * PAGE] = 255 // words
     side.region.buffer.fill(0, 40 * PAGE, 50 * PAGE) // zero
     side.region.buffer.fill(7, 60 * PAGE, 70 * PAGE) // lz4

@@ -1,6 +1,6 @@
 import { createSeededRandom } from '@mycelium/simulator'
 import { shortOrLong } from '@mycelium/test-support/long-form'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { HEAD_BYTES, REFUSAL_CHARS_MAX } from '../src/constants.ts'
 import { FrameError } from '../src/errors.ts'
@@ -93,8 +93,8 @@ const messages: fc.Arbitrary<RamMessage> = fc.oneof(
 )
 
 describe('the wire format', () => {
-  it('round-trips every message', () => {
-    fc.assert(
+  it('round-trips every message', async () => {
+    await fc.assert(
       fc.property(messages, (message) => {
         const encoded = encodeAny(message, testHash)
         expect(decodeMessage(encoded, REGION_BYTES, testHash)).toEqual(message)

@@ -74,7 +74,7 @@ async function measureBare(folder: string): Promise<number> {
       let startMs = 0
       let message = Buffer.allocUnsafeSlow(MESSAGE_BYTES)
       let filled = 0
-      socket.on('data', (chunk) => {
+      socket.on('data', (chunk: Buffer) => {
         for (let at = 0; at < chunk.byteLength;) {
           const size = Math.min(chunk.byteLength - at, MESSAGE_BYTES - filled)
           message.set(chunk.subarray(at, at + size), filled)

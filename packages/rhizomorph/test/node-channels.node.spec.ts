@@ -145,7 +145,7 @@ describe('createNodeChannels', () => {
     // Record everything that the relay forwards, as the relay sees it.
     const listener = createServer((near) => {
       const far = connect(port, '127.0.0.1')
-      near.on('data', (chunk) => seen.push(chunk))
+      near.on('data', (chunk: Buffer) => seen.push(chunk))
       for (const socket of [near, far]) socket.on('error', () => {})
       near.pipe(far).pipe(near)
     }).listen(port, host)

@@ -2,7 +2,6 @@ import { randomBytes } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import type { NodeId } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import {
   certifyNodeKey,

@@ -5,6 +5,6 @@ import { checkProperties } from './check-properties.ts'
 
 export const name = 'authority'
 
-export function simulate(seed: number): SimulationResult {
+export function simulate(seed: number): Promise<SimulationResult> {
   return checkProperties(PROPERTIES, seed)
 }

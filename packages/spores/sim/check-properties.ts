@@ -1,15 +1,18 @@
-import assert from 'node:assert'
 import { createWorld, type SimulationResult } from '@mycelium/simulator'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 /** Properties by the rule that each states. */
-export type Properties = Readonly<Record<string, fc.IProperty<unknown>>>
+export type Properties = Readonly<Record<string, fc.Property<unknown>>>
 
 /** Checks properties with the cases of one seed, so that they can serve as a simulation. */
-export function checkProperties(properties: Properties, seed: number): SimulationResult {
+export async function checkProperties(
+  properties: Properties,
+  seed: number,
+): Promise<SimulationResult> {
   for (const [rule, property] of Object.entries(properties)) {
-    const { failed, counterexample } = fc.check(property, { seed, endOnFailure: true })
-    assert.ok(!failed, `not true: ${rule}\n${JSON.stringify(counterexample)}`)
+    await fc.assert(property, { seed, endOnFailure: true }).catch((cause: Error) => {
+      throw new Error(`not true: ${rule}\n${cause.message}`, { cause })
+    })
   }
   return createWorld({ seed }).result()
 }

@@ -5,6 +5,6 @@ import { PROPERTIES } from './discovery/properties.ts'
 
 export const name = 'discovery'
 
-export function simulate(seed: number): SimulationResult {
+export function simulate(seed: number): Promise<SimulationResult> {
   return checkProperties(PROPERTIES, seed)
 }

@@ -119,7 +119,7 @@ function checkAgreement(cluster: Cluster): void {
     const { replica } = host ?? {}
     assert.equal(replica?.group, cluster.group, `somebody is elsewhere\n${cluster.describe()}`)
     if (replica === undefined || !isMember(replica.raftId, leader.membership)) continue
-    const isNear = replica.appliedIndex + 200 > leader.appliedIndex
+    const isNear: boolean = replica.appliedIndex + 200 > leader.appliedIndex
     assert.ok(isNear, `${replica.raftId} is far behind\n${cluster.describe()}`)
     judge.state(cluster.group, replica.raftId, replica.appliedIndex, replica.state)
   }

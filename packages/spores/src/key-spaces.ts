@@ -89,8 +89,7 @@ export class KeySpaces implements SpacesObserver {
   space(name: string): KeySpace {
     const { replica, client } = this.#deps
     const own = (): Space => replica()?.state.spaces?.get(name) ?? this.#empty
-    const listeners = this.#listeners.get(name) ?? new Set()
-    this.#listeners.set(name, listeners)
+    const listeners = this.#listeners.getOrInsertComputed(name, () => new Set())
     const read = async (change: SpaceTransaction, options?: SpaceReadOptions) => {
       await this.#catchUp(options)
       return transact(own(), change, { roomBytes: 0, isRead: true })

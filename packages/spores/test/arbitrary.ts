@@ -1,6 +1,6 @@
 /** Generators of the shared state's values, for property tests. */
 import type { Compare, KeyRange, KeyValue, Mutation, Transaction } from '@mycelium/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type {
   ChangeBatch,
   Command,

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { packBackup, unpackBackup } from '../src/backup.ts'
 import { BACKUP_BYTES_MAX, SNAPSHOT_BYTES_MAX } from '../src/constants.ts'
@@ -57,8 +57,8 @@ const anyHead: fc.Arbitrary<BackupHead> = fc.record({
 const anyParts = fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 6 })
 
 describe('a backup', () => {
-  it('round-trips, however the state was split into parts', () => {
-    fc.assert(
+  it('round-trips, however the state was split into parts', async () => {
+    await fc.assert(
       fc.property(anyHead, anyParts, (head, parts) => {
         const state = Uint8Array.from(Buffer.concat(parts))
         const bytes = pack(head, parts)
@@ -116,9 +116,9 @@ describe('a damaged backup is refused', () => {
     expectDamaged(Buffer.concat([BACKUP, BACKUP]))
   })
 
-  it('when bytes inside it are missing, duplicated or swapped', () => {
+  it('when bytes inside it are missing, duplicated or swapped', async () => {
     const place = fc.nat(BACKUP.length)
-    fc.assert(
+    await fc.assert(
       fc.property(place, place, place, (one, two, three) => {
         const [a = 0, b = 0, c = 0] = [one, two, three].toSorted((x, y) => x - y)
         fc.pre(a < b && b < c)
@@ -134,19 +134,21 @@ describe('a damaged backup is refused', () => {
 })
 
 describe('input that is not a backup is refused', () => {
-  it('with arbitrary bytes', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => expectDamaged(bytes)))
+  it('with arbitrary bytes', async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => expectDamaged(bytes)))
   })
 
-  it('with arbitrary JSON as its first line, even if the checksum is valid', () => {
-    fc.assert(fc.property(fc.json(), (text) => expectDamaged(sealed(Buffer.from(`${text}\n`)))))
+  it('with arbitrary JSON as its first line, even if the checksum is valid', async () => {
+    await fc.assert(
+      fc.property(fc.json(), (text) => expectDamaged(sealed(Buffer.from(`${text}\n`)))),
+    )
     for (const head of [null, true, 7, 'text', [], {}]) {
       expectDamaged(sealedHead(head), /format/)
     }
   })
 
-  it('with arbitrary bytes followed by a valid checksum', () => {
-    fc.assert(
+  it('with arbitrary bytes followed by a valid checksum', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         expectDamaged(sealed(bytes))
         expectDamaged(sealed(Buffer.concat([bytes, Uint8Array.of(0x0a)])))

@@ -1,5 +1,4 @@
 import { KeyValueDeniedError, type KeyValueState, type Transaction } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createMemoryKeyValueStates, type MemoryKeyValueStates } from '@mycelium/interface/testing'
 import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
 import { afterEach, beforeEach, expect, it } from 'vitest'

@@ -1,5 +1,5 @@
 import { createSeededRandom } from '@mycelium/simulator'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   EPOCHS_PER_GENERATION,
@@ -41,10 +41,10 @@ describe('the generation of a restore', () => {
     expect(new Set(drawn).size).toBeGreaterThan(30)
   })
 
-  it('grows with time, and never exceeds the maximum', () => {
+  it('grows with time, and never exceeds the maximum', async () => {
     const random = createSeededRandom(4)
     const lastMs = GENERATION_MAX * 1_000
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: lastMs - 256_000 }), (nowMs) => {
         const one = newGeneration(random, nowMs)
         expect(newGeneration(random, nowMs + 256_000)).toBeGreaterThan(one)
@@ -66,8 +66,8 @@ describe('the name of a group', () => {
     expect(new Set(names).size).toBe(names.length)
   })
 
-  it('yields its generation, up to the maximum', () => {
-    fc.assert(
+  it('yields its generation, up to the maximum', async () => {
+    await fc.assert(
       fc.property(generation, (number) => {
         expect(generationOf(newGroupName(createSeededRandom(2), number))).toBe(number)
       }),
@@ -75,8 +75,8 @@ describe('the name of a group', () => {
     expect(generationOf(`${GENERATION_MAX}.${ID}`)).toBe(GENERATION_MAX)
   })
 
-  it('yields no generation if it is malformed', () => {
-    fc.assert(
+  it('yields no generation if it is malformed', async () => {
+    await fc.assert(
       fc.property(fc.oneof(noGroup, fc.string()), (name) => {
         expect(generationOf(name)).toBeUndefined()
       }),
@@ -85,8 +85,8 @@ describe('the name of a group', () => {
 })
 
 describe('the group that supersedes another', () => {
-  it('is the one with the numerically higher generation', () => {
-    fc.assert(
+  it('is the one with the numerically higher generation', async () => {
+    await fc.assert(
       fc.property(generation, generation, id, id, (one, other, oneId, otherId) => {
         fc.pre(one !== other)
         expect(supersedes(`${one}.${oneId}`, `${other}.${otherId}`)).toBe(one > other)
@@ -95,8 +95,8 @@ describe('the group that supersedes another', () => {
     expect(supersedes(`10.${ID}`, `9.${ID}`)).toBe(true)
   })
 
-  it('does not exist within a generation, where different groups are rivals', () => {
-    fc.assert(
+  it('does not exist within a generation, where different groups are rivals', async () => {
+    await fc.assert(
       fc.property(group, group, (one, other) => {
         const relations = [supersedes(one, other), supersedes(other, one), areRivals(one, other)]
         expect(relations.filter(Boolean)).toHaveLength(one === other ? 0 : 1)
@@ -104,8 +104,8 @@ describe('the group that supersedes another', () => {
     )
   })
 
-  it('never has an invalid name, and any valid group supersedes an invalid one', () => {
-    fc.assert(
+  it('never has an invalid name, and any valid group supersedes an invalid one', async () => {
+    await fc.assert(
       fc.property(noGroup, group, (none, one) => {
         expect(supersedes(none, one)).toBe(false)
         expect(supersedes(none, none)).toBe(false)

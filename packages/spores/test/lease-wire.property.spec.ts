@@ -1,6 +1,6 @@
 import type { NodeId } from '@mycelium/interface'
 import { LEASE_RECORD_BYTES_MAX } from '@mycelium/lease/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   decodeLeaseMessage,
@@ -74,16 +74,16 @@ function codeOf(bytes: Uint8Array): unknown {
 const CODES = ['decoded', 'ERR_SPORES_WIRE', 'ERR_LEASE_FRAME']
 
 describe('lease link messages', () => {
-  it('round-trip', () => {
-    fc.assert(
+  it('round-trip', async () => {
+    await fc.assert(
       fc.property(message, (one) => {
         expect(decodeLeaseMessage(encodeLeaseMessage(one))).toEqual(one)
       }),
     )
   })
 
-  it('identify the receiving side by their first byte', () => {
-    fc.assert(
+  it('identify the receiving side by their first byte', async () => {
+    await fc.assert(
       fc.property(message, (one) => {
         const isFromServer = ['welcome', 'elsewhere', 'server'].includes(one.type)
         expect(isForLeaseClient(encodeLeaseMessage(one))).toBe(isFromServer)
@@ -93,8 +93,8 @@ describe('lease link messages', () => {
     expect(isForLeaseClient(Uint8Array.of(200))).toBe(false)
   })
 
-  it('are refused with an error code when truncated, extended or altered', () => {
-    fc.assert(
+  it('are refused with an error code when truncated, extended or altered', async () => {
+    await fc.assert(
       fc.property(message, fc.nat(), fc.integer({ min: 0, max: 255 }), (one, at, byte) => {
         const bytes = encodeLeaseMessage(one)
         for (let length = 0; length < bytes.length; length++) {
@@ -110,8 +110,8 @@ describe('lease link messages', () => {
     )
   })
 
-  it('throw no other error on arbitrary bytes', () => {
-    fc.assert(
+  it('throw no other error on arbitrary bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(CODES).toContain(codeOf(bytes))
       }),

@@ -1,6 +1,5 @@
 import { getEventListeners } from 'node:events'
 import type { KeyValueState } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createMemoryKeyValueStates, type MemoryKeyValueStates } from '@mycelium/interface/testing'
 import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'

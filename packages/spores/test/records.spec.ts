@@ -1,5 +1,5 @@
 import { encodeCanonical, encodeEnvelope, type Signer, signEnvelope } from '@mycelium/identity'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { RECORD_BYTES_MAX } from '../src/constants.ts'
 import { readRecord, type RecordPlace, signRecord, SporesRecordError } from '../src/index.ts'
@@ -34,8 +34,8 @@ function expectRefused(bytes: Uint8Array, why = /./, place = PLACE): void {
 }
 
 describe('a record', () => {
-  it('gives any reader the content that its writer signed for its key', () => {
-    fc.assert(
+  it('gives any reader the content that its writer signed for its key', async () => {
+    await fc.assert(
       fc.property(
         fc.string({ unit: 'grapheme', maxLength: 9 }),
         fc.maxSafeNat(),
@@ -119,7 +119,7 @@ describe('an invalid record for this key is refused', () => {
     expect(verified).toEqual([])
   })
 
-  it('when it is arbitrary bytes', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => expectRefused(bytes)))
+  it('when it is arbitrary bytes', async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => expectRefused(bytes)))
   })
 })

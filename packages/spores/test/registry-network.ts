@@ -11,7 +11,6 @@ import {
   type Signer,
 } from '@mycelium/identity'
 import type { MessageTransport, NodeId } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createMemoryTransports } from '@mycelium/interface/testing'
 import {
   createPrimary,

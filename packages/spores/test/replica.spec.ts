@@ -1,4 +1,3 @@
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { afterEach, describe, expect, it } from 'vitest'
 import { NotKeeperError, PrimaryState } from '../src/index.ts'
 import type { Replica } from '../src/replica.ts'

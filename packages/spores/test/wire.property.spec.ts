@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import {
   decodeAnswers,
@@ -49,8 +49,8 @@ const all = fc.record({
   answers: fc.array(answer, few),
 })
 
-it('everything round-trips', () => {
-  fc.assert(
+it('everything round-trips', async () => {
+  await fc.assert(
     fc.property(all, (one) => {
       expect(commands.decode(commands.encode(one.command))).toEqual(one.command)
       expect(requests.decode(requests.encode(one.requests))).toEqual(one.requests)
@@ -60,8 +60,8 @@ it('everything round-trips', () => {
   )
 })
 
-it("a client's execute request becomes a command with the same bytes and its sender", () => {
-  fc.assert(
+it("a client's execute request becomes a command with the same bytes and its sender", async () => {
+  await fc.assert(
     fc.property(fc.array(request, few), (list) => {
       for (const { request: one, bytes } of decodeRequests(encodeRequests(list))) {
         const proposed = one.type === 'execute' ? ({ ...one, type: 'client' } as const) : one
@@ -73,9 +73,9 @@ it("a client's execute request becomes a command with the same bytes and its sen
   )
 })
 
-it('altered bytes are refused, or are the canonical encoding of another value', () => {
+it('altered bytes are refused, or are the canonical encoding of another value', async () => {
   const change = fc.tuple(fc.nat(), fc.nat(255), fc.constantFrom('insert', 'replace', 'remove'))
-  fc.assert(
+  await fc.assert(
     fc.property(all, fc.array(change, { minLength: 1, maxLength: 3 }), (one, list) => {
       const changed = (original: Uint8Array): Uint8Array => {
         const bytes = [...original]
@@ -93,8 +93,8 @@ it('altered bytes are refused, or are the canonical encoding of another value', 
   )
 })
 
-it('any bytes are refused or canonical', () => {
-  fc.assert(
+it('any bytes are refused or canonical', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
       isCanonical(bytes, commands)
       isCanonical(bytes, requests)

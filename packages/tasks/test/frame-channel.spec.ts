@@ -1,5 +1,5 @@
 import { createMemoryChannelPair, type MemoryChannelPair } from '@mycelium/interface/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { FrameChannel } from '../src/frame-channel.ts'
 
@@ -36,7 +36,7 @@ describe('frames over a channel', () => {
   it('arrive intact and in order, for any message size limit', async () => {
     const frame = fc.uint8Array({ minLength: 1, maxLength: FRAME_BYTES_MAX })
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(frame, { minLength: 1, maxLength: 20 }),
         fc.integer({ min: 2, max: 300 }),
         async (sent, messageBytesMax) => {

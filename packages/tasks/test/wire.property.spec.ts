@@ -1,5 +1,5 @@
 import { encode } from 'cborg'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   CAPABILITIES_MAX,
@@ -73,8 +73,8 @@ const refused = (why: RegExp): object =>
   expect.objectContaining({ code: 'ERR_TASKS_FRAME', message: expect.stringMatching(why) })
 
 describe('frames', () => {
-  it('round-trip through encoding and decoding', () => {
-    fc.assert(
+  it('round-trip through encoding and decoding', async () => {
+    await fc.assert(
       fc.property(workerFrame, requesterFrame, (ofWorker, ofRequester) => {
         expect(decodeWorkerFrame(encodeWorkerFrame(ofWorker))).toEqual(ofWorker)
         expect(decodeRequesterFrame(encodeRequesterFrame(ofRequester))).toEqual(ofRequester)
@@ -82,7 +82,7 @@ describe('frames', () => {
     )
   })
 
-  it('arbitrary or corrupted bytes decode as frames or fail with ERR_TASKS_FRAME', () => {
+  it('arbitrary or corrupted bytes decode as frames or fail with ERR_TASKS_FRAME', async () => {
     const damaged = fc
       .tuple(workerFrame, fc.nat(), fc.integer({ min: 0, max: 255 }), fc.boolean())
       .map(([frame, at, value, isCut]) => {
@@ -90,7 +90,7 @@ describe('frames', () => {
         whole[at % whole.length] = value
         return isCut ? whole.subarray(0, at % whole.length) : whole
       })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 200 }), damaged), (body) => {
         for (const decode of [decodeWorkerFrame, decodeRequesterFrame]) {
           try {

@@ -10,7 +10,6 @@ import {
 } from '@mycelium/disk'
 import { type BlockVolume, type Closable, VolumeFencedError } from '@mycelium/interface'
 import { checkFields, checkType, givenOptions } from '@mycelium/interface/arguments'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { BLOCK_BYTES, PAGE_BYTES, REGION_BYTES } from './constants.ts'
 import { VolumeFormatError, VolumeLockedError, VolumeNotFoundError } from './errors.ts'
 import { FileVolume, type FileVolumeInit, type VolumeWriter } from './file-volume.ts'

@@ -1,7 +1,7 @@
 /** Checks random, often overlapping, byte-level I/O against a model. */
 import assert from 'node:assert/strict'
 import { createMemoryDisk } from '@mycelium/interface/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'vitest'
 import { createByteAccess } from '../src/byte-access.ts'
 
@@ -16,7 +16,7 @@ const change = fc.record({
 
 test('every byte reads as its last written value, or zero', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.array(change, { minLength: 1, maxLength: 8 }), { maxLength: 6 }),
       async (steps) => {
         const disk = createMemoryDisk({ sizeBytes: SIZE, blockBytes: BLOCK_BYTES })

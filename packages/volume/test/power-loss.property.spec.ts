@@ -1,7 +1,7 @@
 /** Checks random I/O with random power failures against a model of each block. */
 import assert from 'node:assert/strict'
 import { shortOrLong } from '@mycelium/test-support/long-form'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, test, vi } from 'vitest'
 import { BLOCK_BYTES, QUIET_MS, REGION_BLOCKS } from '../src/constants.ts'
 import { losePower, memoryFiles, openUnreliable } from './file-volume-kit.ts'
@@ -61,7 +61,7 @@ class Model {
 
 test('a power loss never loses durable data or makes a block look corrupt', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 12 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 1, maxLength: 12 }), async (steps) => {
       const files = memoryFiles()
       const sizeBytes = REGIONS * REGION_BLOCKS * BLOCK_BYTES
       // The checksum cache is so small that regions are evicted and reloaded.

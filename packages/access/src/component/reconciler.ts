@@ -13,7 +13,6 @@ import {
   STALE_HEADER,
 } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { messageOf } from '@mycelium/interface/errors'
 import { isEmpty } from '../core/accounts.ts'
 import { announcedAddresses } from '../core/addresses.ts'

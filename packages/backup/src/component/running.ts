@@ -8,7 +8,6 @@ import {
   type RunningComponent,
 } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { openAccess } from './access.ts'
 import type { BackupOverview, Commands } from './commands.ts'
 import { NETWORK_KEY } from './constants.ts'

@@ -1,6 +1,5 @@
 import { type Finding, NotReadyError, ReconcileLoop } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { storesIn } from './backups/hosted-stores.ts'
 import type { Context } from './context.ts'
 import { FINDINGS } from './findings.ts'

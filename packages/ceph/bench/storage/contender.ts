@@ -1,6 +1,5 @@
 /** The type of a benchmarked storage system, and a helper that starts its servers. */
 import { join } from 'node:path'
-import type { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { MemberProcess } from '@mycelium/test-support/member-process'
 
 export const SIZE_BYTES: number = 2 ** 28

@@ -1,12 +1,12 @@
 import { formatIpv4 } from '@mycelium/interface/ipv4'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { formatRange, isIn, parseRange, type Range, without } from '../../src/core/ipv4.ts'
 
 const range = fc.tuple(fc.nat(40), fc.nat(12)).map(([first, more]): Range => [first, first + more])
 
-it('subtracting ranges leaves exactly the other addresses, in non-adjacent pieces', () => {
-  fc.assert(
+it('subtracting ranges leaves exactly the other addresses, in non-adjacent pieces', async () => {
+  await fc.assert(
     fc.property(range, fc.array(range, { maxLength: 5 }), (whole, holes) => {
       const left = without(whole, holes)
       for (let address = 0; address < 54; address++) {
@@ -18,8 +18,8 @@ it('subtracting ranges leaves exactly the other addresses, in non-adjacent piece
   )
 })
 
-it('a parsed range contains its address and round-trips through formatRange', () => {
-  fc.assert(
+it('a parsed range contains its address and round-trips through formatRange', async () => {
+  await fc.assert(
     fc.property(fc.nat(2 ** 32 - 1), fc.nat(32), (address, bits) => {
       const read = parseRange(`${formatIpv4(address)}/${bits}`)!
       expect([isIn(read, address), read[1] - read[0] + 1]).toEqual([true, 2 ** (32 - bits)])

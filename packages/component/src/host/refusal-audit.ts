@@ -42,8 +42,7 @@ export class RefusalAudit implements Disposable {
     if (this.#isDisposed) return this.#deps.audit.append(entry)
     const hasRoom = this.#tallies.has(caller) || this.#tallies.size < REFUSED_CALLERS_MAX
     const name = hasRoom ? caller : OTHERS
-    const tally = this.#tallies.get(name) ?? { used: 0 }
-    this.#tallies.set(name, tally)
+    const tally = this.#tallies.getOrInsertComputed(name, () => ({ used: 0 }))
     this.#schedule()
     if (tally.used < REFUSALS_BURST) {
       tally.used++

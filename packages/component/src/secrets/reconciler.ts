@@ -1,5 +1,4 @@
 import type { AbortOptions } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { Mirror } from '@mycelium/interface/mirror'
 import type { KnownSecret } from '../core/known-secrets.ts'
 import { isFullNode } from '../full-node.ts'

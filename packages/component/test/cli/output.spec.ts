@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { asRaw, createOutput, renderTable } from '../../src/cli.ts'
@@ -42,7 +42,7 @@ it('a table stays aligned around an escaped cell', async () => {
 it.each(['json', 'yaml'] as const)('%s is exact without control characters', async (format) => {
   const unit = fc.constantFrom(...'a \\"\n\r\t\u001b\u007f\u0085\u009b\u2028\u202e')
   const text = fc.string({ unit, size: 'medium' })
-  const property = fc.asyncProperty(text, text, async (key, value) => {
+  const property = fc.property(text, text, async (key, value) => {
     const result = { fields: { [key]: value } }
     const output = await printed({ format }, (one) => one.result('test/1', result, () => []))
     expect(output).not.toMatch(/[^\P{Cc}\n]|[\u2028\u202e]/u)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { renderMetrics } from '../../src/host/metrics.ts'
 
@@ -31,8 +31,8 @@ describe('metrics', () => {
     )
   })
 
-  it('keep each sample on one line, whatever a label contains', () => {
-    fc.assert(
+  it('keep each sample on one line, whatever a label contains', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), fc.double(), (label, value) => {
         const values = [{ value, labels: { label } }]
         const text = renderMetrics([{ name: 'm', type: 'gauge', help: label, values }])

@@ -6,7 +6,6 @@ import {
   NotReadyError,
   type Providing,
 } from '@mycelium/component'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { withProjectLock } from './project-lock.ts'
 import { checkFullNode } from './project-ca.ts'
 import { type Call, callOf, SHARED_STATE } from './call.ts'

@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import { readPrivateFile, replaceFile } from '@mycelium/disk'
 import { checkRange, type AbortOptions, type NodeId } from '@mycelium/interface'
 import { ABORT_OPTIONS, checkOptions, checkType } from '@mycelium/interface/arguments'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { Serial } from '@mycelium/interface/serial'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import {

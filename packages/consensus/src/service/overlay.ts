@@ -67,8 +67,7 @@ export class Overlay implements ProxyHandler<object> {
     const tree = this.kept(key)
     if (tree === undefined) return key === '__proto__' ? undefined : Reflect.get(target, key)
     if (!isBranch(tree)) return tree
-    const child = this.children.get(key) ?? new Overlay(tree)
-    this.children.set(key, child)
+    const child = this.children.getOrInsertComputed(key, () => new Overlay(tree))
     return child.proxy
   }
 

@@ -1,5 +1,5 @@
 /** Runs random programs on a `TreeState` and on plain JSON, which must behave alike. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { STATE_BYTES_MAX } from '../../src/constants.ts'
 import { TextState, type State } from '../../src/service/state.ts'
@@ -95,7 +95,7 @@ function fits(state: State, sizeBytes: number): boolean {
 const EDITS = fc.array(fc.tuple(fc.array(STEP, { maxLength: 6 }), fc.boolean()), { minLength: 4 })
 const INITIAL = fc.dictionary(KEY, VALUE, { minKeys: 2 }).map((value) => JSON.stringify(value))
 
-test('a tree has the contents of plain JSON, and a hash that depends only on them', () => {
+test('a tree has the contents of plain JSON, and a hash that depends only on them', async () => {
   const property = fc.property(INITIAL, EDITS, (initial, edits) => {
     const [tree, text] = [new TreeState(initial), new TextState(initial)]
     for (const [steps, isCommitted] of edits) {
@@ -106,14 +106,14 @@ test('a tree has the contents of plain JSON, and a hash that depends only on the
       if (tree.hash === hash) expect(tree.frozen).toEqual(frozen)
     }
   })
-  fc.assert(property, { numRuns: 300 })
+  await fc.assert(property, { numRuns: 300 })
 })
 
-test('a tree knows its size as JSON to the byte', () => {
+test('a tree knows its size as JSON to the byte', async () => {
   const property = fc.property(INITIAL, EDITS, (initial, edits) => {
     const tree = new TreeState(initial)
     for (const [steps] of edits) edit(tree, steps, true)
     expect([fits(tree, STATE_BYTES_MAX), fits(tree, STATE_BYTES_MAX + 1)]).toEqual([true, false])
   })
-  fc.assert(property, { numRuns: 10 })
+  await fc.assert(property, { numRuns: 10 })
 })

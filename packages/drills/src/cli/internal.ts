@@ -201,7 +201,7 @@ function asChild<Options>(action: Action<Options>): Action<Options> {
     try {
       return await action(options, context)
     } finally {
-      if (process.connected) process.disconnect()
+      if (process.connected) process.disconnect?.()
     }
   }
 }

@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs'
 import { NotReadyError } from '@mycelium/component'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { allowedCpusIn } from '@mycelium/vms/core'
 import { round } from '../demo/statistics.ts'
 import type { CommandResult } from '../node-client.ts'

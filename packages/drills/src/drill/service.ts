@@ -1,4 +1,3 @@
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { Child, ownProgram } from '../demo/child.ts'
 import { DrillNode } from './drill-node.ts'
 import type { FailoverDeps } from './failover.ts'

@@ -1,5 +1,4 @@
 import type { FencingEpoch, MonotonicMs } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { Serial } from '@mycelium/interface/serial'
 import type { RegionMarks } from '@mycelium/storage'
 import {

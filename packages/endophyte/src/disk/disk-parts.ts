@@ -1,7 +1,6 @@
 /** Opens the files in the directory of a VM's disk. */
 import { openPrivateFolder, removeFile, replaceFile } from '@mycelium/disk'
 import type { FencingEpoch, MonotonicMs, UnixMs } from '@mycelium/interface'
-import type { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { RegionMarks } from '@mycelium/storage'
 import { DISK_BYTES_MAX } from '@mycelium/storage/core'
 import { openSnapshotVolume, type SnapshotVolume } from '@mycelium/volume'

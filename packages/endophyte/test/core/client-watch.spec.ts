@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { CLIENTS_KEPT_MS, ClientWatch } from '../../src/core/client-watch.ts'
 import { segmentOf } from '../segments.ts'
@@ -42,9 +42,9 @@ test('a client counts for 30 s, and longer while it acknowledges a download', ()
   expect(watch.hasClients(CLIENTS_KEPT_MS)).toBe(true)
 })
 
-test('a truncated or damaged frame is no error', () => {
+test('a truncated or damaged frame is no error', async () => {
   const whole = segmentOf({ from: 9, data: 30 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(whole.length - 4), fc.nat(whole.length), fc.nat(255), (bytes, at, byte) => {
       const frame = Buffer.from(whole.subarray(0, 4 + bytes))
       frame[at] = byte

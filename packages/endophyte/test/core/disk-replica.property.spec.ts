@@ -1,6 +1,6 @@
 /** Compares a standby's disk with the active host's, while memory or disk is resynced. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   DiskReplicaCore,
@@ -99,8 +99,8 @@ const action = fc.oneof(
   fc.constantFrom('lost epoch' as const, 'offer' as const),
 )
 
-test("a standby's disk matches its memory checkpoint, or is reported as incomplete", () => {
-  fc.assert(
+test("a standby's disk matches its memory checkpoint, or is reported as incomplete", async () => {
+  await fc.assert(
     fc.property(fc.array(action, { minLength: 5, maxLength: 40 }), (actions) => {
       const world = new World()
       for (const one of actions) {

@@ -1,5 +1,5 @@
 import { checkBlockRange } from '@mycelium/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { costOf, type DiskWrite, groupWrites, WRITE_HEAD_BYTES } from '../../src/core/disk-write.ts'
 
@@ -29,10 +29,10 @@ function apply(writes: readonly DiskWrite[]): Uint8Array {
   return disk
 }
 
-test('grouping writes preserves their effect, and no group exceeds the size limit', () => {
+test('grouping writes preserves their effect, and no group exceeds the size limit', async () => {
   // The size limit ranges from one block per group to all blocks in one group.
   const room = fc.integer({ min: WRITE_HEAD_BYTES + BLOCK, max: 20 * BLOCK })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(write), room, (writes, bytesMax) => {
       const groups = [...groupWrites(writes, { bytesMax, blockBytes: BLOCK })]
       expect(Buffer.compare(apply(groups.flat()), apply(writes))).toBe(0)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { FrameQueue, QUEUED_BYTES_MAX } from '../../src/core/frame-queue.ts'
 import { takeFrames } from '../../src/core/frame-stream.ts'
@@ -12,9 +12,9 @@ function labelsOf(runs: readonly Uint8Array[]): (readonly [number, number])[] {
   return labels
 }
 
-test('every frame is delivered once, in the order of its connection', () => {
+test('every frame is delivered once, in the order of its connection', async () => {
   const step = fc.record({ ports: fc.array(fc.nat(3)), room: fc.constantFrom(-1, 1, 5_000) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(step, fc.boolean()), { maxLength: 20 }), (steps) => {
       const queue = new FrameQueue()
       const [sent, delivered]: [Uint8Array[], Uint8Array[]] = [[], []]

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { FrameStream, STREAM_FRAME_BYTES_MAX } from '../../src/core/frame-stream.ts'
 
@@ -9,10 +9,10 @@ function withLength(frame: Uint8Array): Uint8Array {
   return bytes
 }
 
-test('returns whole frames in order, however the stream is split', () => {
+test('returns whole frames in order, however the stream is split', async () => {
   const frames = fc.array(fc.uint8Array({ maxLength: 30 }), { maxLength: 12 })
   const cuts = fc.array(fc.integer({ min: 1, max: 50 }), { minLength: 1 })
-  fc.assert(
+  await fc.assert(
     fc.property(frames, cuts, (all, lengths) => {
       const sent = Buffer.concat(all.map(withLength))
       const stream = new FrameStream()

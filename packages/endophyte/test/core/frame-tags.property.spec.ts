@@ -1,12 +1,12 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { addTag, splitByTag } from '../../src/core/frame-tags.ts'
 
 const withLength = (frame: Uint8Array): Buffer => Buffer.from([0, 0, 0, frame.length, ...frame])
 
-test('the frames of two cards share one stream, and each card gets its own in order', () => {
+test('the frames of two cards share one stream, and each card gets its own in order', async () => {
   const frame = fc.uint8Array({ minLength: 14, maxLength: 40 }).filter((one) => one[15] !== 0xff)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(frame.map(withLength), fc.boolean())), (all) => {
       const stream = all.map(([one, isSecond]) => (isSecond ? addTag(one, 0xfff) : one))
       const { untagged, others } = splitByTag(Buffer.concat(stream), 0xfff)

@@ -1,10 +1,10 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ReferenceChoice, unwrittenReads } from '../../src/core/known-blocks.ts'
 
-test('a read is kept exactly if no write overlaps it', () => {
+test('a read is kept exactly if no write overlaps it', async () => {
   const ranges = fc.array(fc.record({ offset: fc.nat(60), length: fc.integer({ min: 1, max: 9 }) }))
-  fc.assert(
+  await fc.assert(
     fc.property(ranges, ranges, (some, writes) => {
       const reads = some.map((range) => ({ ...range, digests: new Uint8Array() }))
       const expected = reads.filter((read) =>

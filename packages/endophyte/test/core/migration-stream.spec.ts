@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   cutHead,
@@ -100,7 +100,7 @@ test('accepts sizes at the limit, and rejects one byte more', () => {
   )
 })
 
-test('arbitrary bytes yield a header or ERR_ENDOPHYTE_STREAM', () => {
+test('arbitrary bytes yield a header or ERR_ENDOPHYTE_STREAM', async () => {
   const part = fc.oneof(
     fc.uint8Array({ maxLength: 20 }),
     fc.constantFrom(HEADER, FOOTER, TIMER, [...FOOTER, 0], [0]).map((one) => Uint8Array.from(one)),
@@ -108,7 +108,7 @@ test('arbitrary bytes yield a header or ERR_ENDOPHYTE_STREAM', () => {
   const stream = fc
     .array(part, { maxLength: 8 })
     .map((parts) => bytes(HEADER, ...parts.map((one) => [...one])))
-  fc.assert(
+  await fc.assert(
     fc.property(stream, stream, (first, second) => {
       try {
         const found = cutHead(first, second)

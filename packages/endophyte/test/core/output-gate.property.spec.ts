@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type CapturedLines, HELD_BYTES_MAX, OutputGate } from '../../src/core/output-gate.ts'
 
@@ -29,12 +29,12 @@ describe('the output gate', () => {
     expect(gate.open()).toEqual(['d'])
   })
 
-  test('releases every line once, in order, and never before its checkpoint', () => {
+  test('releases every line once, in order, and never before its checkpoint', async () => {
     const action = fc.oneof(
       { weight: 4, arbitrary: fc.constant('print' as const) },
       fc.constantFrom('capture', 'sealed', 'release', 'open', 'hold'),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 80 }), (actions) => {
         const gate = new OutputGate()
         const seen: string[] = []

@@ -1,5 +1,5 @@
 import { shortOrLong } from '@mycelium/test-support/long-form'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { QmpSession, type QmpEffect } from '../../src/core/qmp-session.ts'
 
@@ -21,9 +21,9 @@ const line = fc.oneof(
   fc.jsonValue().map((one) => JSON.stringify(one)),
 )
 
-test('the result does not depend on how the input is split', () => {
+test('the result does not depend on how the input is split', async () => {
   const lines = fc.array(line, { maxLength: 10 }).map((all) => [GREETING, ...all].join('\r\n'))
-  fc.assert(
+  await fc.assert(
     fc.property(lines, fc.array(fc.nat({ max: 400 }), { maxLength: 10 }), (text, cuts) => {
       const bytes = new TextEncoder().encode(text)
       const whole = session().step({ type: 'bytes', bytes })
@@ -42,12 +42,12 @@ test('the result does not depend on how the input is split', () => {
   )
 })
 
-test('on any input: never throws, emits nothing after broken, replies at most once', () => {
+test('on any input: never throws, emits nothing after broken, replies at most once', async () => {
   const noise = fc.oneof(
     fc.uint8Array({ maxLength: 60 }),
     line.map((text) => new TextEncoder().encode(`${text}\n`)),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(noise, { maxLength: 12 }), fc.boolean(), (parts, isGreeted) => {
       const one = session()
       if (isGreeted) one.step({ type: 'bytes', bytes: new TextEncoder().encode(`${GREETING}\n`) })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   applyStateDifference,
@@ -39,8 +39,8 @@ function throwsStateErrorAtMost(work: () => void): void {
 }
 
 describe('a diff of two device states', () => {
-  test('turns the base into the new state, whatever their lengths', () => {
-    fc.assert(
+  test('turns the base into the new state, whatever their lengths', async () => {
+    await fc.assert(
       fc.property(pair, ([base, next]) => {
         const applied = applyStateDifference(base, encodeStateDifference(base, next))
         expect(applied).toEqual(next)
@@ -58,8 +58,8 @@ describe('a diff of two device states', () => {
     expect(encodeStateDifference(base, next).length).toBe(4 + 8 + 64)
   })
 
-  test('is never much larger than the state', () => {
-    fc.assert(
+  test('is never much larger than the state', async () => {
+    await fc.assert(
       fc.property(pair, ([base, next]) => {
         const { length } = encodeStateDifference(base, next)
         expect(length).toBeLessThanOrEqual(4 + next.length + 8 * Math.ceil(next.length / 128))
@@ -67,14 +67,14 @@ describe('a diff of two device states', () => {
     )
   })
 
-  test('of arbitrary bytes throws a StateError or yields a state within the size limit', () => {
+  test('of any bytes throws a StateError or yields a state within the size limit', async () => {
     const noise = fc.oneof(
       fc.uint8Array({ maxLength: 60 }),
       fc
         .array(fc.oneof(fc.nat({ max: 400 }), fc.nat({ max: 2 ** 32 - 1 })), { maxLength: 12 })
         .map((words) => new Uint8Array(words.flatMap(u32))),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(state, noise, (base, difference) => {
         throwsStateErrorAtMost(() => {
           const { length } = applyStateDifference(base, difference)
@@ -85,8 +85,8 @@ describe('a diff of two device states', () => {
     )
   })
 
-  test('that is corrupt throws no error other than StateError', () => {
-    fc.assert(
+  test('that is corrupt throws no error other than StateError', async () => {
+    await fc.assert(
       fc.property(pair, fc.nat(), fc.integer({ min: 1, max: 255 }), ([base, next], at, flip) => {
         const difference = encodeStateDifference(base, next)
         const index = at % difference.length
@@ -128,8 +128,8 @@ describe('a diff of two device states', () => {
 })
 
 describe('a device state with header and tail', () => {
-  test('round-trips, and decodes into copies', () => {
-    fc.assert(
+  test('round-trips, and decodes into copies', async () => {
+    await fc.assert(
       fc.property(state, state, (head, tail) => {
         const bytes = encodeDeviceState({ head, tail })
         const decoded = decodeDeviceState(bytes)
@@ -139,8 +139,8 @@ describe('a device state with header and tail', () => {
     )
   })
 
-  test('of arbitrary bytes throws no error other than StateError', () => {
-    fc.assert(
+  test('of arbitrary bytes throws no error other than StateError', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         throwsStateErrorAtMost(() => decodeDeviceState(bytes))
       }),

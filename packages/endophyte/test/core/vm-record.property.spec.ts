@@ -1,5 +1,5 @@
 import type { NodeId } from '@mycelium/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   decodeVmRecord,
@@ -41,17 +41,17 @@ const ids = (count: number): string[] =>
   Array.from({ length: count }, (_, index) => `node-${index}`)
 
 describe('the lease record of a VM', () => {
-  test('round-trips', () => {
-    fc.assert(
+  test('round-trips', async () => {
+    await fc.assert(
       fc.property(record, (one) => {
         expect(decodeVmRecord(encodeVmRecord(one))).toEqual(one)
       }),
     )
   })
 
-  test('keeps the last console lines, within size limits', () => {
+  test('keeps the last console lines, within size limits', async () => {
     const lines = fc.array(fc.string({ unit: 'binary', maxLength: 400 }), { maxLength: 20 })
-    fc.assert(
+    await fc.assert(
       fc.property(lines, (all) => {
         const last = lastLinesOf(all)
         expect(JSON.stringify(last).length).toBeLessThanOrEqual(LAST_LINES_BYTES_MAX)
@@ -61,7 +61,7 @@ describe('the lease record of a VM', () => {
     expect(lastLinesOf(Array.from({ length: 30 }, String))).toHaveLength(LAST_LINES_MAX)
   })
 
-  test('decodes arbitrary bytes or JSON to a record, or throws a RecordError', () => {
+  test('decodes arbitrary bytes or JSON to a record, or throws a RecordError', async () => {
     const noise = fc.oneof(
       fc.uint8Array({ maxLength: 60 }),
       fc.jsonValue().map(bytesOf),
@@ -69,7 +69,7 @@ describe('the lease record of a VM', () => {
         .record({ version: fc.constant(1), state: fc.string(), inSync: fc.jsonValue() })
         .map(bytesOf),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(noise, (bytes) => {
         try {
           const { state, inSync } = decodeVmRecord(bytes)
@@ -109,9 +109,9 @@ describe('the lease record of a VM', () => {
   })
 })
 
-test('member sets compare equal regardless of order', () => {
+test('member sets compare equal regardless of order', async () => {
   const unique = fc.uniqueArray(id, { maxLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(unique, unique, (one, other) => {
       expect(sameMembers(one, one.toReversed())).toBe(true)
       const isSame = [...one].sort().join('\0') === [...other].sort().join('\0')

@@ -1,6 +1,5 @@
 /** Checks that writes which end late do not make a copy look newer than its content. */
 import { utimes } from 'node:fs/promises'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { expect, test } from 'vitest'
 import { diskPathsIn, readDiskTime } from '../../src/disk/disk-files.ts'
 import { DiskFolder } from '../../src/disk/disk-folder.ts'

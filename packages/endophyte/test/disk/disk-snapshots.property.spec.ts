@@ -1,7 +1,7 @@
 /** Compares the snapshots of an active host and its standbys while the guest writes. */
 import { crc32 } from 'node:zlib'
 import type { BlockVolume } from '@mycelium/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { GuestDisk } from '../../src/disk/guest-disk.ts'
 import { COMMIT, Link, makeFolder, openDisk, takeEpoch } from './disk-kit.ts'
@@ -87,7 +87,7 @@ async function check(rounds: readonly Round[]): Promise<void> {
 }
 
 test('a snapshot is equal on standbys in sync, and absent on one that is resynced', async () => {
-  await fc.assert(fc.asyncProperty(fc.array(round, { minLength: 2, maxLength: 4 }), check), {
+  await fc.assert(fc.property(fc.array(round, { minLength: 2, maxLength: 4 }), check), {
     numRuns: 15,
     endOnFailure: true,
   })

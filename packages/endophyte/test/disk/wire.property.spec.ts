@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { DiskMap, REGION_BYTES } from '@mycelium/storage/core'
 import { expect, test } from 'vitest'
 import {
@@ -86,8 +86,8 @@ const plain = (value: unknown): string =>
     return typeof one === 'bigint' ? `${one}` : one
   })
 
-test('messages round-trip', () => {
-  fc.assert(
+test('messages round-trip', async () => {
+  await fc.assert(
     fc.property(message, (sent) => {
       const found = decodeDiskMessage(encodeDiskMessage(sent), SIZE_BYTES)
       expect(plain({ ...found, sums: undefined })).toBe(plain({ ...sent, sums: undefined }))
@@ -108,9 +108,9 @@ function mend(broken: Uint8Array): Uint8Array {
   return bytes
 }
 
-test('a corrupt message throws a DiskError, or its writes lie within the disk', () => {
+test('a corrupt message throws a DiskError, or its writes lie within the disk', async () => {
   const change = fc.record({ at: fc.nat(200), to: fc.nat(255) })
-  fc.assert(
+  await fc.assert(
     fc.property(message, fc.array(change), fc.nat(60), (sent, changes, cut) => {
       const bytes = encodeDiskMessage(sent)
       for (const { at, to } of changes) if (at < bytes.length) bytes[at] = to

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { NodeId } from '@mycelium/interface'
 import { describe, expect, it } from 'vitest'
 import {
@@ -71,7 +71,7 @@ describe('strategies', () => {
     expect(choices(table, 2)).toEqual([A, A])
   })
 
-  it('every strategy picks a usable instance if there is one, and never another', () => {
+  it('every strategy picks a usable instance if there is one, and never another', async () => {
     const instance = fc.record({
       isHealthy: fc.boolean(),
       isOut: fc.boolean(),
@@ -79,7 +79,7 @@ describe('strategies', () => {
       weight: fc.double({ min: 0.1, max: 10, noNaN: true }),
     })
     const strategy = fc.constantFrom(...STRATEGIES)
-    fc.assert(
+    await fc.assert(
       fc.property(strategy, fc.array(instance, { maxLength: 6 }), (name, made) => {
         const named = made.map((rest, index) => ({ node: `n${index}` as NodeId, ...rest }))
         const table = tableOf(name, ...named)

@@ -1,6 +1,6 @@
 /** Checks both ends of the multiplexer against a model that counts each stream's bytes. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'vitest'
 import { WINDOW_BYTES_MAX } from '../../src/constants.ts'
 import type { MuxEffect, MuxRole } from '../../src/core/mux-types.ts'
@@ -227,8 +227,8 @@ const steps = fc.array(
   { minLength: 40, maxLength: 200, size: '+1' },
 )
 
-test('every byte of each stream arrives once and in order, or the stream is reset', () => {
-  fc.assert(
+test('every byte of each stream arrives once and in order, or the stream is reset', async () => {
+  await fc.assert(
     fc.property(steps, (chosen) => {
       const judge = new Judge()
       for (const step of chosen) step(judge)

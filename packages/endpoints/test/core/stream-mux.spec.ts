@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { REFUSALS_MAX, WINDOW_BYTES_FIRST, WINDOW_BYTES_MAX } from '../../src/constants.ts'
 import type { MuxEffect, MuxFrame, MuxInput, MuxRole } from '../../src/core/mux-types.ts'
@@ -80,7 +80,7 @@ describe('what the peer may not do', () => {
   })
 })
 
-it('any input from a peer is handled within the limits, or is a protocol error', () => {
+it('any input from a peer is handled within the limits, or is a protocol error', async () => {
   const id = fc.integer({ min: 1, max: 6 })
   const frame: fc.Arbitrary<MuxFrame> = fc.oneof(
     fc.record({ type: fc.constantFrom('open' as const, 'accept' as const, 'end' as const), id }),
@@ -99,7 +99,7 @@ it('any input from a peer is handled within the limits, or is a protocol error',
     { weight: 1, arbitrary: id.map((made): MuxInput => ({ type: 'accept', id: made })) },
   )
   const role = fc.constantFrom('opener' as const, 'acceptor' as const)
-  fc.assert(
+  await fc.assert(
     fc.property(role, fc.array(input, { maxLength: 30 }), (made, inputs) => {
       const mux = at(made)
       if (made === 'opener') while (mux.open() !== undefined) mux.next('bulk')

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   DEFAULT_PROMOTION,
@@ -126,8 +126,8 @@ describe('thresholds', () => {
     expect(run(FIT, [booted, booted, booted]).some(({ isChange }) => isChange)).toBe(false)
   })
 
-  it('promote only a machine that has lacked nothing for the whole hold', () => {
-    fc.assert(
+  it('promote only a machine that has lacked nothing for the whole hold', async () => {
+    await fc.assert(
       fc.property(anyConditions, series(anyConditions), (first, samples) => {
         const steps = run(first, samples)
         for (const { now } of steps.filter(({ isChange, state }) => isChange && state.isPromoted)) {
@@ -138,8 +138,8 @@ describe('thresholds', () => {
     )
   })
 
-  it('never change the state, or only its reason, twice within the hold', () => {
-    fc.assert(
+  it('never change the state, or only its reason, twice within the hold', async () => {
+    await fc.assert(
       fc.property(anyConditions, series(anyConditions), (first, samples) => {
         const steps = run(first, samples)
         const changes = steps.filter(({ isChange }) => isChange)
@@ -152,11 +152,11 @@ describe('thresholds', () => {
     )
   })
 
-  it('never demote for values that hover around them', () => {
+  it('never demote for values that hover around them', async () => {
     const near = fc
       .tuple(fc.integer({ min: 60, max: 100 }), fc.integer({ min: 800, max: 1_200 }))
       .map(([loadPercent, free]) => ({ ...FIT, loadPercent, freeDiskBytes: free * MIB }))
-    fc.assert(
+    await fc.assert(
       fc.property(series(near), (samples) => run(FIT, samples).every(({ isChange }) => !isChange)),
     )
   })

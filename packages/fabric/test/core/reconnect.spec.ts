@@ -1,6 +1,6 @@
 import type { NodeId } from '@mycelium/interface'
 import { createSeededRandom } from '@mycelium/simulator'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { backoffMs } from '../../src/core/backoff.ts'
 import { median } from '../../src/core/median.ts'
@@ -277,8 +277,8 @@ describe('a discovered peer', () => {
   })
 })
 
-it('backoff stays in 1..range for any number of failures', () => {
-  fc.assert(
+it('backoff stays in 1..range for any number of failures', async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.nat(10_000), (seed, failures) => {
       const range = { delayMsMin: 250, delayMsMax: 30_000 }
       const delay = backoffMs(createSeededRandom(seed), failures, range)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { FRAME_BYTES_MAX, FRAME_BYTES_MIN } from '../../src/constants.ts'
 import { validFrames, readBatch, selectFrames } from '../../src/core/frame-batch.ts'
@@ -9,8 +9,8 @@ const frames = fc.array(fc.uint8Array({ minLength: FRAME_BYTES_MIN, maxLength: 4
   maxLength: 8,
 })
 
-test('selection returns the matching frames, in order', () => {
-  fc.assert(
+test('selection returns the matching frames, in order', async () => {
+  await fc.assert(
     fc.property(frames, fc.nat(255), (all, wanted) => {
       const isWanted = (_: unknown, index: number): boolean => ((wanted >> index) & 1) === 1
       let index = 0
@@ -25,8 +25,8 @@ test('selection returns the matching frames, in order', () => {
   )
 })
 
-test('a batch truncated at any point is refused', () => {
-  fc.assert(
+test('a batch truncated at any point is refused', async () => {
+  await fc.assert(
     fc.property(frames, fc.nat(), (all, cut) => {
       const bytes = batch(...all)
       const length = cut % bytes.length

@@ -1,5 +1,5 @@
 import { shortOrLong } from '@mycelium/test-support/long-form'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { readDatagram } from '../../src/core/udp-frame.ts'
 import { answerGuest } from '../../src/index.ts'
@@ -18,9 +18,9 @@ const request = fc.oneof(
 )
 const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)))
 
-it('never throws on a damaged request, and answers with a small datagram', () => {
+it('never throws on a damaged request, and answers with a small datagram', async () => {
   let answers = 0
-  fc.assert(
+  await fc.assert(
     fc.property(request, damage, fc.nat(3_000), (whole, changes, length) => {
       const frame = whole.slice(0, length)
       for (const [at, value] of changes) frame[at % frame.length] = value

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { groupQueries } from '../../src/core/group-queries.ts'
 import {
@@ -85,9 +85,9 @@ const claims = fc
     ),
   )
 
-test('a guest can claim a free address in every way, and a reserved one in none', () => {
+test('a guest can claim a free address in every way, and a reserved one in none', async () => {
   const free = fc.integer({ min: 10, max: 254 })
-  fc.assert(
+  await fc.assert(
     fc.property(claims, free, fc.constantFrom(...TAKEN_V4), (claim, host, taken) => {
       const { frame, isHidden } = claim(v4(host), v6(host))
       expect(judge(frame)).toBe(isHidden ? 'drop' : 'pass')
@@ -107,9 +107,9 @@ test('a guest may ask for a reserved address, but not as the holder of its card'
   expect(judge(frameOf(0x806, arp(1, MAC, zeroes(4), zeroes(4))))).toBe('drop')
 })
 
-test('whatever passes of a damaged frame has the own MAC address and no reserved source', () => {
+test('a damaged frame that passes has the own MAC address and no reserved source', async () => {
   const damage = fc.array(fc.tuple(fc.nat(63), fc.constantFrom(0, 1, 2, 6, 8, 9, 0x81, 0xff)))
-  fc.assert(
+  await fc.assert(
     fc.property(claims, damage, fc.nat(150), (claim, changes, length) => {
       const frame = claim(v4(9), v6(9)).frame.slice(0, 14 + length)
       for (const [at, value] of changes) frame[at] = value
@@ -130,9 +130,9 @@ test('whatever passes of a damaged frame has the own MAC address and no reserved
   )
 })
 
-test('a closed port stays closed behind any headers, and in a packet that is cut short', () => {
+test('a closed port stays closed behind any headers, and in a truncated packet', async () => {
   const words = fc.integer({ min: 5, max: 15 })
-  fc.assert(
+  await fc.assert(
     fc.property(chains, words, fc.nat(19), (chain, words, bytes) => {
       for (const port of [80, ENGINE]) {
         for (const body of [segment(port), segment(port).slice(0, bytes)]) {

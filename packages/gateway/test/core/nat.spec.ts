@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { answerTo, undelivered } from '../../src/core/icmp.ts'
 import { finishedFrames } from '../../src/core/offload.ts'
@@ -59,9 +59,9 @@ it('answers a ping, and tells the guest about its undeliverable packets', () => 
   expect(undelivered(read(toGuest))).toMatchObject({ protocol: TCP, from: guest })
 })
 
-it('incrementally updated checksums match recomputed ones', () => {
+it('incrementally updated checksums match recomputed ones', async () => {
   const ends = fc.record({ address: fc.nat(2 ** 32 - 1), port: fc.nat(65_535) })
-  fc.assert(
+  await fc.assert(
     fc.property(ends, ends, fc.constantFrom(TCP, UDP), (before, after, protocol) => {
       const changed = withEnd(packet(client, before, { protocol }), 'to', after)
       expect(changed).toEqual(packet(client, after, { protocol }).frame)
@@ -69,7 +69,7 @@ it('incrementally updated checksums match recomputed ones', () => {
   )
 })
 
-it('corrupt frames never throw', () => {
+it('corrupt frames never throw', async () => {
   const nat = published()
   const whole = fc.constantFrom(
     packet(client, lan(80)),
@@ -78,7 +78,7 @@ it('corrupt frames never throw', () => {
   )
   const damage = fc.array(fc.tuple(fc.nat(60), fc.nat(255)))
   const length = fc.option(fc.nat(85), { freq: 2, nil: undefined })
-  fc.assert(
+  await fc.assert(
     fc.property(whole, damage, length, ({ frame }, changes, cut) => {
       const bytes = Uint8Array.of(...new Uint8Array(10), ...frame)
       for (const [at, value] of changes) bytes[at] = value

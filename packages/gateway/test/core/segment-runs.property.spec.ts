@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { finishedFrames } from '../../src/core/offload.ts'
 import { seal } from '../../src/core/packet.ts'
@@ -19,10 +19,10 @@ function sent(frames: readonly Uint8Array[], mayJoin = true) {
 const counts = (frames: readonly Uint8Array[]) => sent(frames).map(({ length }) => length)
 const hex = (frames: readonly Uint8Array[]) => frames.map((one) => Buffer.from(one).toString('hex'))
 
-it('splitting gives the same frames, whatever their sizes and flags', () => {
+it('splitting gives the same frames, whatever their sizes and flags', async () => {
   const size = fc.constantFrom(600, 600, 600, 600, 601, 599, 1, 0)
   const flags = fc.constantFrom(ACK, ACK, ACK, ACK, ACK | PUSH, ACK | FIN, ACK | 0x80)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(size), fc.array(flags), (sizes, all) => {
       const frames = transfer(ENDS, sizes, all)
       expect(hex(sent(frames).flat())).toEqual(hex(frames))

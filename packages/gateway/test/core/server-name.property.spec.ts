@@ -1,5 +1,5 @@
 import { shortOrLong } from '@mycelium/test-support/long-form'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { clientHello } from '@mycelium/test-support/client-hello'
 import { HelloBuffer } from '../../src/core/hello-buffer.ts'
@@ -12,9 +12,9 @@ const hellos = fc.record({
 })
 const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 4 })
 
-it('finds the name however records and segments are cut, ordered and repeated', () => {
+it('finds the name however records and segments are cut, ordered and repeated', async () => {
   const pieces = fc.array(fc.tuple(fc.nat(4_000), fc.nat(1_460)), { maxLength: 30 })
-  fc.assert(
+  await fc.assert(
     fc.property(hellos, pieces, (init, cuts) => {
       const [stream, buffer] = [clientHello(init), new HelloBuffer()]
       const add = (at: number, size: number): void =>
@@ -33,17 +33,20 @@ it('finds the name however records and segments are cut, ordered and repeated', 
 it.each([
   ['https', clientHello({ name: 'photos.test', paddingBytes: 3, recordBytes: 30 })],
   ['http', Buffer.from('GET / HTTP/1.1\r\nA: b\r\nHost: photos.test:80\r\n\r\n')],
-] as const)('never throws or changes its answer while damaged %s arrives', (scheme, valid) => {
-  fc.assert(
-    fc.property(changes, fc.uint8Array(), (damage, tail) => {
-      const stream = Buffer.concat([valid, tail])
-      for (const [at, value] of damage) stream[at % stream.length] = value
-      const answers = [...stream.keys()].map((end) =>
-        readServerName(scheme, stream.subarray(0, end + 1)),
-      )
-      const texts = answers.map((one) => (typeof one === 'object' ? `=${one.name}` : one))
-      expect(`${texts.join(' ')} `).toMatch(/^(?:incomplete )*(?:(none |=[a-z\d_.-]+ )\1*)?$/)
-    }),
-    { numRuns: shortOrLong(300, 50_000) },
-  )
-})
+] as const)(
+  'never throws or changes its answer while damaged %s arrives',
+  async (scheme, valid) => {
+    await fc.assert(
+      fc.property(changes, fc.uint8Array(), (damage, tail) => {
+        const stream = Buffer.concat([valid, tail])
+        for (const [at, value] of damage) stream[at % stream.length] = value
+        const answers = [...stream.keys()].map((end) =>
+          readServerName(scheme, stream.subarray(0, end + 1)),
+        )
+        const texts = answers.map((one) => (typeof one === 'object' ? `=${one.name}` : one))
+        expect(`${texts.join(' ')} `).toMatch(/^(?:incomplete )*(?:(none |=[a-z\d_.-]+ )\1*)?$/)
+      }),
+      { numRuns: shortOrLong(300, 50_000) },
+    )
+  },
+)

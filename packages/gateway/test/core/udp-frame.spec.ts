@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   type Datagram,
@@ -50,8 +50,8 @@ test('rejects fragments, IP options, other protocols and oversized frames', () =
   expect(() => datagramFrame({ ...SENT, payload: new Uint8Array(1_473) })).toThrow(RangeError)
 })
 
-test('parses arbitrary frames without throwing', () => {
-  fc.assert(
+test('parses arbitrary frames without throwing', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
       const { payload } = readDatagram(bytes) ?? { payload: new Uint8Array() }
       expect(payload.length).toBeLessThanOrEqual(bytes.length)

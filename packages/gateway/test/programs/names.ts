@@ -7,7 +7,6 @@ import { Resolver } from 'node:dns/promises'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { scratch, startServer } from '@mycelium/test-support/server-process'
 import { openTap, withNames, withProxyArp } from '../../src/index.ts'
 

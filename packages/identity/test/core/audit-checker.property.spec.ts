@@ -1,7 +1,7 @@
 /** Tampers with an audit log without its key, and checks what is detected. */
 import assert from 'node:assert/strict'
 import { shortOrLong } from '@mycelium/test-support/long-form'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, test } from 'vitest'
 import { AUDIT_UNSIGNED_MAX } from '../../src/core/audit.ts'
 import {
@@ -72,7 +72,7 @@ describe('tampering with bytes', () => {
     }
   })
 
-  test('is detected in any segment of a long log', () => {
+  test('is detected in any segment of a long log', async () => {
     const change = place.chain(([first]) => {
       const { length } = segmentOf(segment(first))
       return fc.tuple(
@@ -81,7 +81,7 @@ describe('tampering with bytes', () => {
         fc.integer({ min: 1, max: 255 }),
       )
     })
-    fc.assert(
+    await fc.assert(
       fc.property(change, ([first, offset, bits]) => {
         const bytes = segmentOf(segment(first))
         bytes[offset] = (bytes[offset] ?? 0) ^ bits
@@ -108,12 +108,12 @@ describe('tampering with bytes', () => {
     assert.equal(verdictOf(files, logOf(30).head), 'truncated')
   })
 
-  test('a truncated or extended file is detected', () => {
+  test('a truncated or extended file is detected', async () => {
     for (let length = 0; length < smallFile.length; length++) {
       const verdict = verdictOf(new Map([[1, smallFile.subarray(0, length)]]), small.head)
       assert.notEqual(verdict, 'ok', `${length} bytes`)
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 300 }), (tail) => {
         const longer = Uint8Array.from([...smallFile, ...tail])
         assert.notEqual(verdictOf(new Map([[1, longer]]), small.head), 'ok')
@@ -124,8 +124,8 @@ describe('tampering with bytes', () => {
 })
 
 describe('tampering with entries', () => {
-  test('any removed entry is detected, even if the chain is recomputed', () => {
-    fc.assert(
+  test('any removed entry is detected, even if the chain is recomputed', async () => {
+    await fc.assert(
       fc.property(place, fc.boolean(), ([first, index], isChained) => {
         const payloads = segment(first).toSpliced(index, 1)
         const files = withSegment(first, isChained ? rechain(payloads) : payloads)
@@ -143,8 +143,8 @@ describe('tampering with entries', () => {
     assert.equal(verdict(smallPayloads.slice(1)), 'missing')
   })
 
-  test('two swapped entries are detected, within a segment and across segments', () => {
-    fc.assert(
+  test('two swapped entries are detected, within a segment and across segments', async () => {
+    await fc.assert(
       fc.property(place, place, ([one, i], [other, j]) => {
         fc.pre(one !== other || i !== j)
         const segments = new Map([...large.segments].map(([first, all]) => [first, [...all]]))

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, test } from 'vitest'
 import type { AuditEntry } from '../../src/core/audit-entry.ts'
 import {
@@ -116,14 +116,14 @@ describe('a flood from many addresses', () => {
   })
 })
 
-test('every event is counted, whatever the order and timing', () => {
+test('every event is counted, whatever the order and timing', async () => {
   const event = fc.record({
     wait: fc.nat({ max: 9000 }),
     address: fc.nat({ max: 400 }),
     reason: fc.constantFrom('busy', 'timeout', 'revoked'),
     times: fc.integer({ min: 1, max: 30 }),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 300 }), (events) => {
       const windows = new AuditRateLimiter()
       let now = 0

@@ -1,6 +1,6 @@
 /** The same facts give the same state, regardless of order, repetition or batching. */
 import { shortOrLong } from '@mycelium/test-support/long-form'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeEnvelope } from '../../src/core/envelope.ts'
 import { decodeFact } from '../../src/core/facts.ts'
@@ -129,9 +129,9 @@ const scenario = fc.record({ facts, network: fc.constantFrom(...networks) }).cha
 })
 
 describe('the state of a network', () => {
-  it('is a function of the set of facts', () => {
+  it('is a function of the set of facts', async () => {
     const seen = { removed: 0, authorities: 0, disputes: 0 }
-    fc.assert(
+    await fc.assert(
       fc.property(scenario, ({ network, envelopes, order }) => {
         const create = (given: readonly Uint8Array[]): NetworkState =>
           createNetworkState({ crypto: trusting }, { genesis: network.envelope, facts: given })
@@ -159,8 +159,8 @@ describe('the state of a network', () => {
     )
   })
 
-  it('converges for two members that sync after each received a subset of the facts', () => {
-    fc.assert(
+  it('converges for two members that sync after each received a subset of the facts', async () => {
+    await fc.assert(
       fc.property(scenario, fc.nat(24), ({ network, envelopes }, cut) => {
         const [one, other] = [envelopes.slice(0, cut), envelopes.slice(cut)].map((given) => {
           const state = createNetworkState(

@@ -1,5 +1,5 @@
 import { shortOrLong } from '@mycelium/test-support/long-form'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createSeededRandom } from '@mycelium/simulator'
 import { describe, expect, test } from 'vitest'
 import { HANDSHAKE_TIMEOUT_MS, WIRE_FRAME_BYTES_MAX } from '../../src/constants.ts'
@@ -22,8 +22,8 @@ const pair: PairInit = {
 const FRAMES = 8
 
 describe('a frame tampered with in transit', () => {
-  test('with a flipped bit is refused by at least one side, and neither throws', () => {
-    fc.assert(
+  test('with a flipped bit is refused by at least one side, and neither throws', async () => {
+    await fc.assert(
       fc.property(fc.nat(FRAMES - 1), fc.nat(), (target, bit) => {
         const result = runPair({
           ...pair,
@@ -46,8 +46,8 @@ describe('a frame tampered with in transit', () => {
     )
   })
 
-  test('by truncation is refused as malformed', () => {
-    fc.assert(
+  test('by truncation is refused as malformed', async () => {
+    await fc.assert(
       fc.property(fc.nat(FRAMES - 1), fc.nat(), (target, length) => {
         const result = runPair({
           ...pair,
@@ -62,14 +62,14 @@ describe('a frame tampered with in transit', () => {
   })
 
   // Each side's last frame is excluded, because what follows it is not part of the handshake.
-  test('by replacement, loss or duplication never causes a false authentication', () => {
+  test('by replacement, loss or duplication never causes a false authentication', async () => {
     const bytes = fc.uint8Array({ maxLength: 200 })
     const change = fc.oneof(
       bytes.map((some) => () => [some]),
       fc.constant(() => []),
       fc.constant((frame: Uint8Array) => [frame, frame]),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(FRAMES - 3), change, (target, edit) => {
         const result = runPair({
           ...pair,
@@ -83,7 +83,7 @@ describe('a frame tampered with in transit', () => {
   })
 })
 
-test('any sequence and timing of inputs terminates without throwing or authenticating', () => {
+test('any sequence and timing of inputs ends without throwing or authenticating', async () => {
   const recorded = runPair(pair).frames.map(({ frame }) => frame)
   const frame = fc.oneof(
     fc.constantFrom(...recorded).map((bytes) => ({ kind: 'frame' as const, frame: bytes })),
@@ -91,7 +91,7 @@ test('any sequence and timing of inputs terminates without throwing or authentic
     fc.constant({ kind: 'tick' as const }),
     fc.constant({ kind: 'malformed' as const }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(frame, fc.nat(4000)), { maxLength: 24 }), (inputs) => {
       for (const side of [newInitiator(pair), newResponder(pair)]) {
         let now = 0
@@ -106,10 +106,10 @@ test('any sequence and timing of inputs terminates without throwing or authentic
   )
 })
 
-test('the message decoder never throws, whatever the bytes', () => {
+test('the message decoder never throws, whatever the bytes', async () => {
   const recorded = runPair(pair).frames.map(({ frame }) => frame)
   for (const frame of recorded) expect(decodeMessage(frame)).toBeDefined()
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => {
       expect(decodeMessage(bytes)).toBeUndefined()
     }),
@@ -118,9 +118,9 @@ test('the message decoder never throws, whatever the bytes', () => {
 })
 
 describe('frames', () => {
-  test('round-trip however the stream is split, and trailing bytes are preserved', () => {
+  test('round-trip however the stream is split, and trailing bytes are preserved', async () => {
     const frames = fc.array(fc.uint8Array({ minLength: 1, maxLength: 300 }), { maxLength: 8 })
-    fc.assert(
+    await fc.assert(
       fc.property(frames, fc.array(fc.integer({ min: 1, max: 90 })), (list, cuts) => {
         const wire = Uint8Array.from(list.flatMap((frame) => [...addFrameHeader(frame)]))
         const reader = createFrameReader()

@@ -1,5 +1,5 @@
 /** A light node measures and promotes itself, so nothing that it signs may give it authority. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { certificateOf, NOW, sealedCertificate } from '../kit/documents.ts'
 import { a, b, c, fact, g1, paper, stateOf } from '../kit/paper-state.ts'
@@ -8,9 +8,9 @@ const light = fc.constantFrom(a, b, c)
 const signers = fc.uniqueArray(light, { minLength: 1 })
 const nodeType = fc.constantFrom('sclerotium-dedicated', 'sclerotium-dynamic', 'rhizomorph')
 
-it('light nodes cannot make an authority or a certificate, alone or together', () => {
+it('light nodes cannot make an authority or a certificate, alone or together', async () => {
   const claims = fc.array(fc.record({ signers, subject: light, nodeType }), { maxLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(claims, (all) => {
       const state = stateOf(paper)
       for (const { signers, subject, nodeType } of all) {

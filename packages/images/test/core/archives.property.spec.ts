@@ -1,5 +1,5 @@
 /** Checks that a malicious archive is either refused or yields a tree that no path escapes. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { checkRawDisk, readQcow2Bytes } from '../../src/core/disk-format.ts'
 import { decodePath, encodePath } from '../../src/core/file-name.ts'
@@ -30,9 +30,9 @@ const entry: fc.Arbitrary<Entry> = fc.record({
 })
 const layers = fc.array(fc.array(entry, { maxLength: 12 }), { maxLength: 3 })
 
-test('layers with arbitrary entries yield only safe paths', () => {
+test('layers with arbitrary entries yield only safe paths', async () => {
   let taken = 0
-  fc.assert(
+  await fc.assert(
     fc.property(layers, (all) => {
       const tree = new FileTree()
       for (const layer of all) {
@@ -57,7 +57,7 @@ test('layers with arbitrary entries yield only safe paths', () => {
   expect(taken).toBeGreaterThan(100)
 })
 
-test('corrupt archives yield the same entries in chunks of any size', () => {
+test('corrupt archives yield the same entries in chunks of any size', async () => {
   const good = tar([
     { path: 'L', flag: 'L', content: 'long name' },
     { path: 'x', flag: 'x', content: '12 path=abc\n' },
@@ -65,7 +65,7 @@ test('corrupt archives yield the same entries in chunks of any size', () => {
     { path: 'link', flag: '2', target: 'file' },
   ])
   const damage = fc.array(fc.tuple(fc.nat(good.length - 1), fc.nat(255)), { maxLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(
       damage,
       fc.integer({ min: 1, max: 2_000 }),
@@ -98,11 +98,11 @@ test('corrupt archives yield the same entries in chunks of any size', () => {
   )
 })
 
-test('arbitrary bytes round-trip as a path', () => {
+test('arbitrary bytes round-trip as a path', async () => {
   const texts = fc
     .constantFrom('/', 'ü', '\ufffd', '\ufeff', '\u{1f480}')
     .map((text) => Buffer.from(text))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(texts, fc.uint8Array())), (pieces) => {
       const bytes = Buffer.concat(pieces)
       expect([...encodePath(decodePath(bytes))]).toEqual([...bytes])
@@ -110,12 +110,12 @@ test('arbitrary bytes round-trip as a path', () => {
   )
 })
 
-test('arbitrary bytes as a disk or document are parsed or cleanly rejected', () => {
+test('arbitrary bytes as a disk or document are parsed or cleanly rejected', async () => {
   const head = fc.uint8Array({ maxLength: 300 })
   const qcow2 = head.map((bytes) => {
     return Buffer.concat([Buffer.from([0x51, 0x46, 0x49, 0xfb, 0, 0, 0, 3]), bytes])
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(head, qcow2), (bytes) => {
       isTaken(() => {
         checkRawDisk(bytes)
@@ -124,7 +124,7 @@ test('arbitrary bytes as a disk or document are parsed or cleanly rejected', () 
     }),
   )
   const documents = fc.json().map((text) => Buffer.from(text))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(head, documents), (bytes) => {
       for (const use of [readManifest, readDockerManifest, readIndex, readConfig]) {
         isTaken(() => use(bytes))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ELF_LIBRARIES_MAX, readElfNeeds } from '../../src/core/elf.ts'
 
@@ -59,10 +59,10 @@ test('accepts the maximum number of libraries, and rejects one more', () => {
   expect(() => readElfNeeds(elf(undefined, [...names, 'more']))).toThrow(/more than 1024 libraries/)
 })
 
-test('a corrupt file throws no error other than RangeError', () => {
+test('a corrupt file throws no error other than RangeError', async () => {
   const good = elf('/lib64/ld.so', ['libc.so.6', 'libm.so.6'])
   const damage = fc.array(fc.tuple(fc.nat(good.length - 1), fc.nat(255)), { maxLength: 8 })
-  fc.assert(
+  await fc.assert(
     fc.property(damage, fc.nat(good.length), (changes, length) => {
       const bad = Buffer.from(good)
       for (const [at, value] of changes) bad[at] = value

@@ -2,7 +2,6 @@
 import { spawnSync } from 'node:child_process'
 import type { KnownOffer } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { startDnsmasq } from '@mycelium/test-support/dnsmasq'
 import { shortOrLong } from '@mycelium/test-support/long-form'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'

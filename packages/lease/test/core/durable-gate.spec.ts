@@ -1,6 +1,6 @@
 /** Tests that replies are held back until the entries they depend on are durable. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, test } from 'vitest'
 import { DurableGate } from '../../src/core/durable-gate.ts'
 import type { OutwardEffect } from '../../src/core/durable-gate.ts'
@@ -82,14 +82,14 @@ describe('the durability gate', () => {
     }
   })
 
-  test('never lets a reply overtake a write of its lease, however writes are batched', () => {
+  test('never lets a reply overtake a write of its lease, however writes are batched', async () => {
     const name = fc.constantFrom('x', 'y', 'z')
     const action = fc.oneof(
       name.map((of) => ({ type: 'persist' as const, of })),
       name.map((of) => ({ type: 'reply' as const, of })),
       fc.integer({ min: 1, max: 3 }).map((count) => ({ type: 'write' as const, count })),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 60 }), (actions) => {
         const gate = new DurableGate()
         /**

@@ -1,6 +1,6 @@
 /** Checks the lease table's guarantees under random requests, restarts and restores. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { NodeId } from '@mycelium/interface'
 import { test } from 'vitest'
 import type { LeaseRequest } from '../../src/core/lease-messages.ts'
@@ -173,8 +173,8 @@ class Judge {
   }
 }
 
-test("no sequence of requests, failures and restarts violates the table's invariants", () => {
-  fc.assert(
+test("no sequence of requests, failures and restarts violates the table's invariants", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
       const judge = new Judge()
       for (const each of steps) each(judge.grantor, judge)

@@ -39,6 +39,18 @@ export async function stageRelease(folder: string, init: StageInit): Promise<str
   return version
 }
 
+/**
+ * Adds the running Node to those that the owner has named, because a machine's installed Node may
+ * be too old for this program. A Node that needs the libraries of its distribution is left out.
+ */
+export function withOwnNode(nodes: readonly string[]): readonly string[] {
+  const isNamed = nodes.some((text) => text.startsWith(`${process.arch}=`))
+  const needsLibraries = Object.entries(process.config.variables).some(
+    ([name, value]) => name.startsWith('node_shared') && value === true,
+  )
+  return isNamed || needsLibraries ? nodes : [...nodes, `${process.arch}=${process.execPath}`]
+}
+
 async function addNode(folder: string, text: string): Promise<void> {
   const [, arch = '', path = ''] = /^(\w+)=(.+)$/s.exec(text) ?? []
   const machine = ARCHITECTURES.get(arch)

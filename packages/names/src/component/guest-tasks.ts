@@ -1,5 +1,4 @@
 import type { Finding, RunningComponent } from '@mycelium/component'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { messageOf } from '@mycelium/interface/errors'
 import { TASK_API, type TaskCaller, type TasksOfNode } from '@mycelium/tasks/component'
 import type { GatewayOfNode } from '@mycelium/vms'

@@ -1,5 +1,4 @@
 import type { NodeContext, RunningComponent, StateService } from '@mycelium/component'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import type { GatewayOfNode } from '@mycelium/vms'
 import { directoryOf } from '../core/directory.ts'
 import type { Commands } from './commands.ts'

@@ -1,6 +1,6 @@
 /** Decoding valid and invalid input does not depend on how it is split into chunks. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, test } from 'vitest'
 import { OPTION_BYTES_MAX, REQUEST_BYTES_MAX, REQUESTS_MAX } from '../../src/constants.ts'
 import { ByteQueue } from '../../src/core/byte-queue.ts'
@@ -49,8 +49,8 @@ function encode({ flags, command, offset, length }: { [key: string]: number }): 
 }
 
 describe('requests', () => {
-  test('decode identically however the input is split', () => {
-    fc.assert(
+  test('decode identically however the input is split', async () => {
+    await fc.assert(
       fc.property(fc.array(request, { maxLength: 20 }), sizes, (all, pieceSizes) => {
         const queue = new ByteQueue()
         const requests = new Requests(queue, agreement)
@@ -73,8 +73,8 @@ describe('requests', () => {
     )
   })
 
-  test('never exceed the count and byte limits, for any input', () => {
-    fc.assert(
+  test('never exceed the count and byte limits, for any input', async () => {
+    await fc.assert(
       fc.property(fc.array(request, { maxLength: 300 }), fc.array(number(8)), (all, rest) => {
         const queue = new ByteQueue()
         const requests = new Requests(queue, agreement)
@@ -92,7 +92,7 @@ describe('requests', () => {
   })
 })
 
-test('options: arbitrary bytes are answered, skipped or rejected, with bounded output', () => {
+test('options: any bytes are answered, skipped or rejected, with bounded output', async () => {
   const option = fc
     .record({
       option: fc.oneof(number(4), number(32)),
@@ -124,7 +124,7 @@ test('options: arbitrary bytes are answered, skipped or rejected, with bounded o
     }
     return said
   }
-  fc.assert(
+  await fc.assert(
     fc.property(flags, fc.array(option, { maxLength: 8 }), sizes, (begin, options, pieceSizes) => {
       const bytes = Buffer.concat([begin, ...options])
       const said = run([bytes])

@@ -98,7 +98,7 @@ export class GrpcChannel {
     const [host, port] = endpoint.split(':')
     this.#authority = endpoint
     this.#socket = connect({ host: host ?? '', port: Number(port), noDelay: true })
-    this.#socket.on('data', (chunk) => this.#receive(chunk))
+    this.#socket.on('data', (chunk: Buffer) => this.#receive(chunk))
     this.#socket.on('error', (error) => this.#break(error.message))
     this.#socket.on('close', () => this.#break('the connection was closed'))
     this.#sweeper = setInterval(() => this.#sweep(), SWEEP_MS)

@@ -10,7 +10,6 @@ import {
   type Membership,
 } from '@mycelium/identity'
 import type { KeyValueState } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import {
   createPrimary,
   createPrimaryTransports,

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createWire, DrillNode, Formation } from '@mycelium/drills/testing'
 import { prepareFirmware } from '@mycelium/images'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { kibibytesIn } from '../lan/kit.ts'
 
 export const VOTERS = 3

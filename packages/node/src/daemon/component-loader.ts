@@ -11,7 +11,6 @@ import {
 import { declaredCommands } from '@mycelium/component/cli'
 import type { ComponentHost, ComponentSlot } from '@mycelium/component/host'
 import type { AbortOptions, Clock } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import { Command } from 'commander'
 import { Composition } from '../composition.ts'

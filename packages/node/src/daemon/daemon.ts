@@ -31,7 +31,6 @@ import {
 import { type Fabric, type FabricTransport, measureCapabilities } from '@mycelium/fabric'
 import { recoveryOf } from '@mycelium/identity'
 import type { Clock, NodeId } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import {
   DiskWatch,
   FaultExchange,

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   Bootstrap,
@@ -91,7 +91,7 @@ describe('bootstrap', () => {
     expect(core.state).toMatchObject({ phase: 'bootstrap', management: 'local' })
   })
 
-  it('runs at most one step at a time, persists before it reports, and bounds its waits', () => {
+  it('runs one step at a time, persists before it reports, and bounds its waits', async () => {
     const input = fc.oneof(
       fc.constantFrom<BootstrapInput>({ type: 'start' }, { type: 'tick' }),
       fc
@@ -102,7 +102,7 @@ describe('bootstrap', () => {
         .map(([type, step]): BootstrapInput => ({ type, step, message: '' })),
       fc.constant<BootstrapInput>({ type: 'lost', message: '' }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(input, fc.nat(10_000))), (script) => {
         const core = new Bootstrap()
         let now = 0

@@ -1,6 +1,6 @@
 /** Produces garbage, and prints how V8's young generation responds. */
 import { mock } from 'node:test'
-import { GCProfiler, getHeapSpaceStatistics } from 'node:v8'
+import { getHeapSpaceStatistics } from 'node:v8'
 import { tuneEngine } from '../../src/engine.ts'
 
 const MIB = 2 ** 20
@@ -29,8 +29,9 @@ process.cpuUsage = () => clocks
 tuneEngine(async () => {})
 const [idleMib, loadedMib] = [allocate(0.1) / MIB, allocate(1) / MIB]
 
-const profiler = new GCProfiler()
-profiler.start()
-for (let count = 0; count < 256; count++) survivors[0] = Buffer.allocUnsafeSlow(MIB)
-const scavenges = profiler.stop().statistics.filter(({ gcType }) => gcType === 'Scavenge').length
-console.log(JSON.stringify({ idleMib, loadedMib, scavenges }))
+let buffersMib = 0
+for (let count = 0; count < 2_048; count++) {
+  survivors[0] = Buffer.allocUnsafeSlow(MIB)
+  buffersMib = Math.max(buffersMib, process.memoryUsage().arrayBuffers / MIB)
+}
+console.log(JSON.stringify({ idleMib, loadedMib, buffersMib }))

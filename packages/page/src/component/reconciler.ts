@@ -1,7 +1,6 @@
 /** Keeps the listener open and its certificates valid, on full nodes while the page is on. */
 import { hostname, networkInterfaces } from 'node:os'
 import { type Finding, isFullNode, NotReadyError, ReconcileLoop } from '@mycelium/component'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { messageOf } from '@mycelium/interface/errors'
 import { PAGE_KEY } from '../constants.ts'
 import { Certificates, SHARED } from './certificates.ts'

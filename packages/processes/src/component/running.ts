@@ -1,7 +1,6 @@
 import type { Finding, RunningComponent } from '@mycelium/component'
 import type { InnerServices } from '@mycelium/endpoints/component'
 import type { AbortOptions } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { QUORUM } from '../constants.ts'
 import { nodesOf, type ProcessDefinition } from '../core/definition.ts'
 import { rankCandidates } from '../core/placement.ts'

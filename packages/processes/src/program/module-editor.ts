@@ -64,8 +64,7 @@ export class ModuleEditor {
 
   /** Appends an item to a section, and returns its index there. */
   append(name: SectionName, item: Code): number {
-    const section = this.#sections.get(name) ?? { count: 0, parts: [] }
-    this.#sections.set(name, section)
+    const section = this.#sections.getOrInsertComputed(name, () => ({ count: 0, parts: [] }))
     section.parts.push(item)
     return section.count++
   }

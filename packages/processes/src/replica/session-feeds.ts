@@ -28,8 +28,11 @@ export class SessionFeeds {
   /** Marks a session for the next {@link flush}. */
   touch(session: Session): Feed {
     const { id, kind } = session
-    const feed = this.#feeds.get(id) ?? { session, cursors: [], heardAt: this.#context.clock.now() }
-    this.#feeds.set(id, feed)
+    const feed = this.#feeds.getOrInsertComputed(id, () => ({
+      session,
+      cursors: [],
+      heardAt: this.#context.clock.now(),
+    }))
     this.#changed.add(id)
     if (kind !== 'connection') this.#standard.add(id)
     return feed

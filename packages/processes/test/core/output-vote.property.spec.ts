@@ -1,13 +1,13 @@
 import type { NodeId } from '@mycelium/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { OutputVote } from '../../src/core/output-vote.ts'
 
 const bytes = fc.uint8Array({ max: 1, maxLength: 8 })
 const part = fc.tuple(fc.nat(2), fc.nat(8), fc.nat(8))
 
-it('releases exactly what two replicas have, in any order of parts, and names the third', () => {
-  fc.assert(
+it('releases exactly what two replicas have, in any order, and names the third', async () => {
+  await fc.assert(
     fc.property(bytes, bytes, fc.array(part, { maxLength: 20 }), (right, third, parts) => {
       const vote = new OutputVote(0)
       const [released, named] = [[] as number[], [] as string[]]

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { shortOrLong } from '@mycelium/test-support/long-form'
 import type { ProgramInput } from '../../src/core/program.ts'
@@ -67,7 +67,7 @@ it('snapshots anywhere, and a restart from one, change no output and no later sn
     expect([...outputsOf(earlier), ...later]).toEqual(outputsOf(plain))
   })
   const everywhere = [...BEFORE, ...AFTER].map((one): [ProgramInput, 1] => [one, 1])
-  fc.assert(property, {
+  await fc.assert(property, {
     numRuns: shortOrLong(20, 500),
     examples: [6, 7, 9, 10].map((index): [typeof everywhere, number] => [everywhere, index]),
   })

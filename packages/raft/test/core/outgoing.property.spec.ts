@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createSeededRandom } from '@mycelium/simulator'
 import { describe, expect, it } from 'vitest'
 import { Outgoing } from '../../src/core/outgoing.ts'
@@ -50,7 +50,7 @@ function follow(messages: readonly Message[]): unknown {
 }
 
 describe('messages of one turn', () => {
-  it('mean the same when merged as when sent one by one', () => {
+  it('mean the same when merged as when sent one by one', async () => {
     const step = fc.record({
       kind: fc.constantFrom('append', 'append', 'heartbeat'),
       count: fc.nat(3),
@@ -70,7 +70,7 @@ describe('messages of one turn', () => {
       expect(follow(few)).toEqual(follow(messages))
       expect(few.length).toBeLessThanOrEqual(2)
     })
-    fc.assert(property, { numRuns: 200 })
+    await fc.assert(property, { numRuns: 200 })
   })
 
   it('are not merged if they are not consecutive, or too long together', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { LATENCY_PROFILES, LatencySwitch } from '../../src/core/latency-profile.ts'
 
@@ -46,7 +46,7 @@ describe('the latency class of a peer', () => {
     expect(latency.step(1, 6_200)).toBe('low')
   })
 
-  it('does not flap near a threshold, whatever the samples and their timing', () => {
+  it('does not flap near a threshold, whatever the samples and their timing', async () => {
     const near = fc.constantFrom(10, 100).chain((bound) =>
       fc.tuple(
         fc.constant(bound),
@@ -59,7 +59,7 @@ describe('the latency class of a peer', () => {
         ),
       ),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(near, ([bound, samples]) => {
         const latency = new LatencySwitch()
         let now = 0

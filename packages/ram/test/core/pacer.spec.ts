@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createPacer, type Pacer, type PacerInit, type PacerInput } from '../../src/core/pacer.ts'
 
@@ -67,14 +67,14 @@ function run(pacer: Pacer, { writes, takes }: { writes: number; takes: number },
   return { most, written }
 }
 
-it("a writer's backlog never exceeds the buffer plus one step, and it is not starved", () => {
+it("a writer's backlog never exceeds the buffer plus one step, and it is not starved", async () => {
   const speed = fc.integer({ min: 1, max: 1_000 })
   const throttle = fc.constantFrom<PacerInit>(
     {},
     { throttle: { threshold: 1 } },
     { throttle: { threshold: 0, max: 0.5, curve: { type: 'linear' } } },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(speed, speed, throttle, (writes, takes, init) => {
       const bufferBytes = 5_000
       const steps = 2_000
@@ -123,7 +123,7 @@ describe('the next checkpoint', () => {
     expect(after(3, fixed).checkpointAt(true)).toBe(1_100)
   })
 
-  it('leaves the writer most of its time, and pending output never delays it', () => {
+  it('leaves the writer most of its time, and pending output never delays it', async () => {
     const milliseconds = fc.double({ min: 0.1, max: 500, noNaN: true })
     const input: fc.Arbitrary<PacerInput> = fc.oneof(
       fc.record({
@@ -133,7 +133,7 @@ describe('the next checkpoint', () => {
       }),
       fc.record({ type: fc.constant('round-trip' as const), ms: milliseconds }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(input, { minLength: 1 }), (inputs) => {
         const pacer = createPacer()
         const pauses: number[] = []

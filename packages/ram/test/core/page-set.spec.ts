@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   addDiffering,
@@ -28,8 +28,8 @@ describe('sets of pages', () => {
     expect([0, 1, 8, 9, 64, 65].map(pageSetBytes)).toEqual([0, 1, 1, 2, 8, 9])
   })
 
-  it('support union and count', () => {
-    fc.assert(
+  it('support union and count', async () => {
+    await fc.assert(
       fc.property(pages, pages, (one, other) => {
         const set = setOf(one, PAGES)
         const otherSet = setOf(other, PAGES)
@@ -42,8 +42,8 @@ describe('sets of pages', () => {
     )
   })
 
-  it('support union and count at any memory alignment', () => {
-    fc.assert(
+  it('support union and count at any memory alignment', async () => {
+    await fc.assert(
       fc.property(pages, pages, fc.nat(4), fc.nat(4), (one, other, offset, otherOffset) => {
         const placed = (set: Uint8Array, at: number): Uint8Array => {
           const memory = new Uint8Array(set.length + 8).fill(255)
@@ -69,8 +69,8 @@ describe('sets of pages', () => {
 describe('hashes that differ', () => {
   const hash = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n })
 
-  it('are added to the set by page number, and counted', () => {
-    fc.assert(
+  it('are added to the set by page number, and counted', async () => {
+    await fc.assert(
       fc.property(
         fc.array(hash, { minLength: PAGES, maxLength: PAGES }),
         pages,

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   checkThrottle,
@@ -70,8 +70,8 @@ describe('the intensity of a throttle', () => {
     expect([0, 0.99, 1, 1.01].map((at) => throttleIntensity(at, late))).toEqual([0, 0, 0, 0.9])
   })
 
-  it('is 0 up to the threshold, never exceeds its maximum, and never decreases', () => {
-    fc.assert(
+  it('is 0 up to the threshold, never exceeds its maximum, and never decreases', async () => {
+    await fc.assert(
       fc.property(config, level, level, (any, one, other) => {
         checkThrottle(any)
         const [low, high] = [Math.min(one, other), Math.max(one, other)]

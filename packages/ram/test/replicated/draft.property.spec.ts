@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Draft, PAGE_BYTES } from '../../src/index.ts'
 import { REPLACING_VIEWS_MAX, UPDATE_PAGES_MAX } from '../../src/replicated/constants.ts'
@@ -9,7 +9,7 @@ const update = (run: (draft: Draft) => unknown, memory: Uint8Array): ReturnType<
   perform({ run, isUpdate: true }, memory)
 
 describe('an update', () => {
-  it('equals writing in place, or changes nothing if it throws', () => {
+  it('equals writing in place, or changes nothing if it throws', async () => {
     const write = fc.record({
       type: fc.constantFrom(Uint8Array, Uint16Array, Float64Array),
       at: fc.oneof(fc.nat(40), fc.nat(BYTES / 2)),
@@ -37,7 +37,7 @@ describe('an update', () => {
         expect(Buffer.compare(memory, throws ? before : model)).toBe(0)
       },
     )
-    fc.assert(property, { numRuns: 50 })
+    await fc.assert(property, { numRuns: 50 })
   })
 
   it('cannot write after it has returned, and a read cannot write at all', async () => {

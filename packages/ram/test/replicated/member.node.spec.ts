@@ -1,6 +1,6 @@
 /** Tests who becomes the primary of a replicated memory, and what it acknowledges. */
 import { shortOrLong } from '@mycelium/test-support/long-form'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { type Draft, PAGE_BYTES, replicate } from '../../src/index.ts'
 import { CALLS_WAITING_MAX, UPDATE_PAGES_MAX } from '../../src/replicated/constants.ts'
@@ -291,7 +291,7 @@ it('answers in order through random faults under concurrent writers', async () =
   const ids = ['a', 'b', 'c'] as const
   const kinds = fc.constantFrom('kill', 'leases', 'dialing', 'clock')
   const faults = fc.array(fc.tuple(kinds, fc.nat(2)), { minLength: 4, maxLength: 8 })
-  const property = fc.asyncProperty(faults, async (list) => {
+  const property = fc.property(faults, async (list) => {
     await using members = new Members()
     const all: Member[] = [...(await members.startAll(ids))]
     const answers: number[] = []

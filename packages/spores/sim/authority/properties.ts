@@ -1,7 +1,7 @@
 /** The rules of authority between the tiers, as properties over arbitrary records. */
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   instancesOf,
   mergeRecords as merge,

@@ -12,7 +12,7 @@ import {
 } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { createSeededRandom } from '@mycelium/simulator'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Entry } from '../../src/core/discovery/entry.ts'
 import { GossipCore } from '../../src/core/discovery/gossip-core.ts'
 import type { GossipInput, GossipMessage } from '../../src/core/discovery/gossip-model.ts'

@@ -1,7 +1,6 @@
 import { directoriesOf, isDrained, type NodeContext } from '@mycelium/component'
 import { authorityIdsOf, createCrypto, type NetworkId, publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { Mirror, type MirrorInit } from '@mycelium/interface/mirror'
 import { NODES_PREFIX, SERVICES_PREFIX } from '../constants.ts'
 import { FactsMirror } from '../facts-mirror.ts'

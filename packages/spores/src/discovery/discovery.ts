@@ -8,7 +8,6 @@ import {
   givenOptions,
   type Shape,
 } from '@mycelium/interface/arguments'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { pause, withClock } from '@mycelium/interface/system'
 import type { FoundInstance, Tier } from '../core/discovery/authority.ts'
 import { servicePath } from '../core/discovery/seed-plan.ts'

@@ -1,7 +1,6 @@
 /** Wires a client of a store: its links to the members, and the calls that go over them. */
 import type { NodeId } from '@mycelium/interface'
 import { checkOptions, checkType, type Shape } from '@mycelium/interface/arguments'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createSystemRandom, createUptimeClock } from '@mycelium/interface/system'
 import { GroupClient } from '../client/primary-client.ts'
 import { createPrimaryLeases } from '../client/primary-leases.ts'

@@ -1,6 +1,5 @@
 /** Wires one member of a store: its directory, its links and its replica. */
 import { type AbortOptions, KeyValueClosedError } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createUptimeClock } from '@mycelium/interface/system'
 import { createTlsChannels } from '@mycelium/rhizomorph'
 import { withDiskFullCode } from '../full-disk.ts'

@@ -1,5 +1,5 @@
 import { type KeyRange, type Mutation, TRANSACTION_MUTATIONS_MAX } from '@mycelium/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { isInternalKey, spareInternalKeys } from '../../src/core/internal-keys.ts'
 import { isInRange } from '../../src/core/key-order.ts'
@@ -20,8 +20,8 @@ function deletedBy(mutations: readonly Mutation[] = []): string[] {
   )
 }
 
-it('a delete removes exactly the keys of clients, or is denied if its range has none', () => {
-  fc.assert(
+it('a delete removes exactly the keys of clients, or is denied if its range has none', async () => {
+  await fc.assert(
     fc.property(range, fc.constantFrom('success', 'failure'), (one, branch) => {
       const asked = [{ type: 'delete', range: one } as const]
       const allowed = spareInternalKeys({ compare: [], success: [], [branch]: asked })

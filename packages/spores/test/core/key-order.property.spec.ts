@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { compareKeys, isInRange, startOf } from '../../src/core/key-order.ts'
 import { key, range } from '../arbitrary.ts'
@@ -10,9 +10,9 @@ const codePoint = fc
   .oneof(fc.nat(0xd7ff), fc.integer({ min: 0xe000, max: 0x10ffff }))
   .map((point) => String.fromCodePoint(point))
 
-it('keys sort by their UTF-8 bytes', () => {
+it('keys sort by their UTF-8 bytes', async () => {
   const text = fc.oneof(key, fc.string({ unit: codePoint, maxLength: 4 }))
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, text, (a, b, common) => {
       const [left, right] = [common + a, common + b]
       expect([compareKeys(left, right), compareKeys(left, left)].map(Math.sign)).toEqual([
@@ -24,8 +24,8 @@ it('keys sort by their UTF-8 bytes', () => {
   )
 })
 
-it('the keys in a range are contiguous from its start', () => {
-  fc.assert(
+it('the keys in a range are contiguous from its start', async () => {
+  await fc.assert(
     fc.property(range, fc.uniqueArray(key, { maxLength: 40 }), (one, keys) => {
       const sorted = keys.toSorted(bytesOrder)
       const inside = sorted.filter((each) => isInRange(one, each))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { compareKeys } from '../../src/core/key-order.ts'
 import { OrderedMap } from '../../src/core/ordered-map.ts'
@@ -31,9 +31,9 @@ class Pair {
   }
 }
 
-it('behaves like a sorted array under any insertions and deletions', () => {
+it('behaves like a sorted array under any insertions and deletions', async () => {
   const step = fc.record({ key, isDelete: fc.boolean() })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), keyText, (steps, start) => {
       const pair = new Pair()
       for (const { key: one, isDelete } of steps) {
@@ -56,9 +56,9 @@ const COUNT = 2_000
 const number = fc.nat(COUNT - 1)
 const name = (at: number): string => `key ${String(at).padStart(6, '0')}`
 
-it('stays sorted while thousands of keys are inserted and deleted in any order', () => {
+it('stays sorted while thousands of keys are inserted and deleted in any order', async () => {
   const orders = fc.constantFrom('up', 'down', 'mixed')
-  fc.assert(
+  await fc.assert(
     fc.property(orders, orders, fc.integer({ min: 1, max: 97 }), number, (come, go, prime, at) => {
       const order = (way: string): number[] => {
         const numbers = Array.from({ length: COUNT }, (_, index) => index)

@@ -1,6 +1,6 @@
 import type { NodeId } from '@mycelium/interface'
 import type { Membership } from '@mycelium/raft/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   type Replica,
@@ -110,14 +110,14 @@ const byId = ({ replicas }: PlanInput): ReadonlyMap<string, Replica> =>
   new Map(replicas.map((one) => [one.raftId, one]))
 
 describe('planMembers', () => {
-  it('terminates', () => {
-    fc.assert(
+  it('terminates', async () => {
+    await fc.assert(
       fc.property(inputArbitrary, (input) => void settled(input)),
       { numRuns: 500 },
     )
   })
 
-  it('lets a drained machine lead or vote only if no other can', () => {
+  it('lets a drained machine lead or vote only if no other can', async () => {
     const property = fc.property(inputArbitrary, (input) => {
       const well = { maySteer: true, isSuperseded: false, isActive: true, lag: 0 }
       const replicas = input.replicas.map(({ pin: _, silentSince: __, ...one }) => ({
@@ -130,10 +130,10 @@ describe('planMembers', () => {
       if (isDrained(end.self)) expect(voters.filter((id) => !isDrained(id))).toEqual([])
       if (voters.some(isDrained)) expect(learners.filter((id) => !isDrained(id))).toEqual([])
     })
-    fc.assert(property, { numRuns: 500 })
+    await fc.assert(property, { numRuns: 500 })
   })
 
-  it('never proposes a voter set without an active majority', () => {
+  it('never proposes a voter set without an active majority', async () => {
     const property = fc.property(inputArbitrary, (input) => {
       for (const step of settled(input)) {
         const plan = planMembers(step)
@@ -149,10 +149,10 @@ describe('planMembers', () => {
         expect(wereHeard).toBe(true)
       }
     })
-    fc.assert(property, { numRuns: 500 })
+    await fc.assert(property, { numRuns: 500 })
   })
 
-  it('never reduces the number of voters because one is unreachable', () => {
+  it('never reduces the number of voters because one is unreachable', async () => {
     const property = fc.property(inputArbitrary, (input) => {
       const unpinned = input.replicas.map(({ pin: _, ...rest }) => ({
         ...rest,
@@ -165,10 +165,10 @@ describe('planMembers', () => {
         expect(membership.voters.length).toBeGreaterThanOrEqual(odd)
       }
     })
-    fc.assert(property, { numRuns: 500 })
+    await fc.assert(property, { numRuns: 500 })
   })
 
-  it('ends with an odd number of voters, none of them pinned as removed or learner', () => {
+  it('ends with an odd number of voters, none of them pinned as removed or learner', async () => {
     const property = fc.property(inputArbitrary, (input) => {
       const end = settled(input).at(-1) ?? input
       const replicas = byId(end)
@@ -188,7 +188,7 @@ describe('planMembers', () => {
       }
       if (end.membership.learners.every(isReady)) expect(voters.length % 2).toBe(1)
     })
-    fc.assert(property, { numRuns: 500 })
+    await fc.assert(property, { numRuns: 500 })
   })
 })
 
@@ -208,10 +208,10 @@ describe('votersWanted', () => {
   })
 })
 
-it('keeps a witness only for its own pair, and adds one only for two active voters', () => {
+it('keeps a witness only for its own pair, and adds one only for two active voters', async () => {
   const [old, offered] = ['@third/nas/old', '@third/nas/new']
   const few = inputArbitrary.filter(({ membership: { voters } }) => voters.length <= 3)
-  fc.assert(
+  await fc.assert(
     fc.property(few, fc.boolean(), fc.boolean(), (input, isOffered, isWitnessListed) => {
       const { voters: machines, learners } = input.membership
       const voters = machines.length === 2 ? [old, ...machines] : machines
@@ -273,10 +273,10 @@ describe('with sites', () => {
     expect(votingSites(groupIn(sites, more)).join('')).toBe(expected)
   })
 
-  it('a majority remains without any one of three or more sites', () => {
+  it('a majority remains without any one of three or more sites', async () => {
     const sites = fc.array(fc.constantFrom(...'abcd'), { minLength: 3, maxLength: 12 })
     const several = sites.filter((all) => new Set(all).size >= 3)
-    fc.assert(
+    await fc.assert(
       fc.property(several, fc.constantFrom(3, 5, 7), (all, votersMax) => {
         const voting = votingSites({ ...groupIn(all.join('')), votersMax })
         for (const site of all)
@@ -285,9 +285,9 @@ describe('with sites', () => {
     )
   })
 
-  it('the changes end in any state', () => {
+  it('the changes end in any state', async () => {
     const sites = fc.array(fc.constantFrom(undefined, ...'abc'), { minLength: 15, maxLength: 15 })
-    fc.assert(
+    await fc.assert(
       fc.property(inputArbitrary, sites, (input, all) => {
         const replicas = input.replicas.map((one, at) => ({ ...one, site: all[at] }))
         expect(planMembers(settled({ ...input, replicas }).at(-1)!)).toBeUndefined()

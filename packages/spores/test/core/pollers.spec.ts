@@ -1,5 +1,5 @@
 import type { KeyRange } from '@mycelium/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { POLLERS_MAX } from '../../src/constants.ts'
 import { isInRange } from '../../src/core/key-order.ts'
@@ -82,9 +82,9 @@ describe('a poller', () => {
     expect(pollers.add(POLLERS_MAX, { range: A, from: 1n, until: 100 })).toBe(true)
   })
 
-  it('becomes due as if checked individually, for any ranges and removals', () => {
+  it('becomes due as if checked individually, for any ranges and removals', async () => {
     const poller = fc.record({ range: anyRange, from: fc.bigInt(1n, 4n), goes: fc.boolean() })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(poller, { maxLength: 8 }),
         fc.uniqueArray(anyKey, { maxLength: 3 }),

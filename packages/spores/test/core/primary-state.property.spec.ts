@@ -1,7 +1,7 @@
 import type { KeyChange, KeyRange, NodeId, Transaction } from '@mycelium/interface'
 import { KeyValueLeaseNotFoundError } from '@mycelium/interface'
 import { KeyValueModel } from '@mycelium/interface/testing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { Command, CommandResult, Operation } from '../../src/core/model.ts'
 import { PrimaryState, type PrimaryStateInit } from '../../src/core/primary-state.ts'
@@ -119,8 +119,8 @@ const limits = fc.record({
   bytesMax: fc.constantFrom(300, 1_000, 1_000_000),
 })
 
-it('satisfies the contract at current and past revisions, also after a restore', () => {
-  fc.assert(
+it('satisfies the contract at current and past revisions, also after a restore', async () => {
+  await fc.assert(
     fc.property(
       fc.array(modelStep, { maxLength: 25 }),
       fc.record({
@@ -232,8 +232,8 @@ function bytesOf(state: PrimaryState): Uint8Array {
   return Buffer.concat([...state.capture()])
 }
 
-it('reaches the same state wherever it is captured and restored', () => {
-  fc.assert(
+it('reaches the same state wherever it is captured and restored', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(step, fc.constantFrom('none', 'restore', 'later')), { maxLength: 40 }),
       (steps) => {

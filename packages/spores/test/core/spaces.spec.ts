@@ -1,5 +1,5 @@
 /** Tests key spaces. Their transaction semantics are compared with etcd in `@mycelium/etcd`. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { ITEM_OVERHEAD_BYTES, REVISIONS_PER_GENERATION, SPACES_MAX } from '../../src/constants.ts'
 import { encodeSpaceChange } from '../../src/core/spaces/change-codec.ts'
@@ -95,7 +95,7 @@ it('a restore keeps the keys, and never reuses a revision', () => {
   expect(get(0)).toMatchObject({ revision: 3 * REVISIONS_PER_GENERATION, steps: [{ count: 1 }] })
 })
 
-it('a member that restores a snapshot after each change answers as one that never does', () => {
+it('restoring a snapshot after each change does not alter the answers of a member', async () => {
   const key = fc.constantFrom('a', 'b', 'c', 'ÿ')
   const range = fc.record({ key, end: fc.constantFrom(undefined, '', 'c') })
   const lease = fc.constantFrom(0n, 0n, 1n, -2n)
@@ -131,5 +131,5 @@ it('a member that restores a snapshot after each change answers as one that neve
       expect(restored.space(space).bytes).toBe(steady.space(space).bytes)
     }
   })
-  fc.assert(property, { numRuns: 60 })
+  await fc.assert(property, { numRuns: 60 })
 })

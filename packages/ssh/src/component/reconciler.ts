@@ -2,7 +2,6 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { type Finding, isFullNode, NotReadyError, ReconcileLoop } from '@mycelium/component'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { messageOf } from '@mycelium/interface/errors'
 import { SSH_KEY } from '../constants.ts'
 import type { Context } from './context.ts'

@@ -212,8 +212,7 @@ export class ReplicaChecks {
 
   #note(id: string, copy: CopyRecord, askedAt: number, finding: Finding | undefined): void {
     const { node, disk } = copy
-    const results = this.#results.get(id) ?? new Map<NodeId, Result>()
-    this.#results.set(id, results)
+    const results = this.#results.getOrInsertComputed(id, () => new Map<NodeId, Result>())
     const last = results.get(node)
     // A later result may come from an inventory that is older than the loss.
     if (last && last.askedAt > askedAt && finding !== 'missing') return

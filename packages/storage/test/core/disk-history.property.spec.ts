@@ -1,6 +1,6 @@
 /** Checks disk histories against a model, with disks that leave, run ahead and return. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   DiskHistory,
@@ -133,9 +133,9 @@ const action = fc.oneof(
   fc.record({ type: fc.constant('die' as const), host, regions }),
 )
 
-test('a returning disk is out of date only in the regions marked as possibly different', () => {
+test('a returning disk is out of date only in regions marked as possibly changed', async () => {
   let [compared, joins] = [0, 0]
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(action, { minLength: 20, maxLength: 60 }), (actions) => {
       const world = new World()
       for (const one of actions) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { mayTake, planReplicaMoves } from '../../src/core/what-if.ts'
 import { type Nodes, SIZE, TRUST, volumeOn } from './what-if-kit.ts'
@@ -33,8 +33,8 @@ function rebalanced(nodes: Nodes, first: string): string {
   }, first)
 }
 
-it('moves go to eligible nodes, keep the zones unless require forbids it, and come to rest', () => {
-  fc.assert(
+it('moves go to eligible nodes, keep zones unless require forbids it, and end', async () => {
+  await fc.assert(
     fc.property(networks, ({ nodes, holders: first }) => {
       let holders = first
       for (let round = 0; round < 5; round++) holders = rebalanced(nodes, holders)

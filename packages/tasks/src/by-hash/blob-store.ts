@@ -72,8 +72,10 @@ export class BlobStore implements AsyncDisposable {
     chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   ): Promise<HeldBlob> {
     await (this.#ready ??= this.#prepare())
-    const account = this.#accounts.get(owner) ?? { bytes: 0, unused: new Set() }
-    this.#accounts.set(owner, account)
+    const account = this.#accounts.getOrInsertComputed(owner, () => ({
+      bytes: 0,
+      unused: new Set(),
+    }))
     const [file, hasher] = [join(this.#init.folder, `${++this.#fileCount}`), createHash('sha256')]
     let sizeBytes = 0
     this.#charge(account, ENTRY_BYTES)

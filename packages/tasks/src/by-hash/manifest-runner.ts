@@ -1,6 +1,5 @@
 import { readFile } from 'node:fs/promises'
 import type { AbortOptions } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import {
   BLOB_BYTES_MAX,
   ERROR_BYTES_MAX,

@@ -6,7 +6,6 @@ import {
   refuseUnknownNamespace,
 } from '@mycelium/component/records'
 import type { MonotonicMs } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { pause } from '@mycelium/interface/system'
 import { Permits } from '../by-hash/permits.ts'
 import type { TaskManagerDeps } from './task-manager.ts'

@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto'
 import { UsageError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import type { BlobStore, HeldBlob } from '../by-hash/blob-store.ts'
 import { compileMsOf } from '../by-hash/command-threads.ts'
 import { PAGE_BYTES } from '../by-hash/manifest-runner.ts'
@@ -121,8 +120,10 @@ export class TaskSubmitter implements AsyncDisposable {
     { without, ...options }: { readonly without: readonly NodeId[]; readonly signal: AbortSignal },
   ): Promise<TaskResult> {
     const tasks = this.#tasks
-    const slots = this.#slots.get(namespace) ?? new NamespaceSlots(tasks.deps, namespace)
-    this.#slots.set(namespace, slots)
+    const slots = this.#slots.getOrInsertComputed(
+      namespace,
+      () => new NamespaceSlots(tasks.deps, namespace),
+    )
     await using slot = await slots.take(options.signal)
     const signal = slot.lost ? AbortSignal.any([options.signal, slot.lost]) : options.signal
     const liarsMax = tasks.liarsMaxOf(settings.liarsMax)

@@ -1,6 +1,5 @@
 import { join } from 'node:path'
 import type { Links, NodeContext, Offer, StateService, Trust } from '@mycelium/component'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { BlobStore } from '../by-hash/blob-store.ts'
 import { BlobFetcher, serveBlobs } from '../by-hash/blob-transfer.ts'
 import { CommandThreads } from '../by-hash/command-threads.ts'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   EXPORTS_MAX,
@@ -144,9 +144,9 @@ function swapRun(module: Uint8Array): Uint8Array {
   return module
 }
 
-it('a truncated or corrupted module is either inspected or rejected with ERR_TASKS_MODULE', () => {
+it('a cut or corrupted module is inspected or rejected with ERR_TASKS_MODULE', async () => {
   const samples = [wasm.SUM, wasm.ECHO, withCode(...V128, DROP)]
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...samples),
       fc.nat(),

@@ -7,7 +7,6 @@ import {
   writeStateFile,
 } from '@mycelium/component'
 import { probeQemu } from '@mycelium/endophyte'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { checkApart, checkWay, takeDevGateway } from '@mycelium/lan'
 import type { VmsShape } from './settings.ts'
 

@@ -1,6 +1,6 @@
 /** Runs the planner against a model of a VM's hosts, with seeded delays and failures. */
 import type { NodeId } from '@mycelium/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { planRenewal, type RenewedHost, type RenewedVm } from '../../src/core/plan-renewal.ts'
 
@@ -142,8 +142,8 @@ class Model {
   }
 }
 
-it('without failures, the VM ends on its former hosts, which are current or reported', () => {
-  fc.assert(
+it('without failures, the VM ends on its former hosts, which are current or reported', async () => {
+  await fc.assert(
     fc.property(networks, events(), (network, all) => {
       const model = new Model(network)
       const { active, standbyCount, machines } = model
@@ -163,8 +163,8 @@ it('without failures, the VM ends on its former hosts, which are current or repo
 it.each([
   ['failures', ['refusal', 'failover', 'lag', 'power-cut']],
   ["deaths of the manager's machine", ['manager-death', 'power-on', 'progress', 'progress']],
-])('under %s, no step takes the last standby, and what stays is reported', (_, faults) => {
-  fc.assert(
+])('under %s, no step takes the last standby, and what stays is reported', async (_, faults) => {
+  await fc.assert(
     fc.property(networks, events(...faults), (network, all) => {
       const model = new Model(network)
       const left = model.run(all)

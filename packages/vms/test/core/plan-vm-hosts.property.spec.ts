@@ -1,5 +1,5 @@
 import type { NodeId } from '@mycelium/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { type HostCandidate, planVmHosts, type VmHostsPlan } from '../../src/core/plan-vm-hosts.ts'
 import { memoryNeeded } from '../../src/core/vm-memory.ts'
@@ -33,8 +33,8 @@ const plans: fc.Arbitrary<VmHostsPlan> = fc
   })
   .map(({ active, ...plan }) => ({ ...plan, ...(active !== undefined && { active }) }))
 
-function check(holds: (plan: VmHostsPlan, hosts: readonly NodeId[]) => void): void {
-  fc.assert(
+function check(holds: (plan: VmHostsPlan, hosts: readonly NodeId[]) => void): Promise<void> {
+  return fc.assert(
     fc.property(plans, (plan) => {
       holds(plan, planVmHosts(plan))
     }),
@@ -50,31 +50,31 @@ function newcomers({ hosts, lost, active, candidates }: VmHostsPlan): VmHostsPla
   return isHeld || having(ACTIVE).length > 0 ? having(STANDBY) : []
 }
 
-it('picks the requested number of distinct hosts, if there are enough', () => {
-  check((plan, hosts) => {
+it('picks the requested number of distinct hosts, if there are enough', async () => {
+  await check((plan, hosts) => {
     const count = Math.min(plan.backups + 1, plan.hosts.length + newcomers(plan).length)
     expect(hosts).toHaveLength(count)
     expect(new Set(hosts).size).toBe(count)
   })
 })
 
-it('the active host is kept', () => {
-  check((plan, hosts) => {
+it('the active host is kept', async () => {
+  await check((plan, hosts) => {
     const { active } = plan
     if (active !== undefined && plan.hosts.includes(active)) expect(hosts).toContain(active)
   })
 })
 
-it('a lost host is kept only if there is no replacement', () => {
-  check((plan, hosts) => {
+it('a lost host is kept only if there is no replacement', async () => {
+  await check((plan, hosts) => {
     const isLostKept = hosts.some((node) => plan.lost.has(node) && node !== plan.active)
     const left = newcomers(plan).filter(({ node }) => !hosts.includes(node))
     if (isLostKept) expect(left).toEqual([])
   })
 })
 
-it('a reachable host is never replaced by a new one', () => {
-  check((plan, hosts) => {
+it('a reachable host is never replaced by a new one', async () => {
+  await check((plan, hosts) => {
     const isAnyNew = hosts.some((node) => !plan.hosts.includes(node) && node !== plan.active)
     const gone = plan.hosts.filter((node) => !plan.lost.has(node) && !hosts.includes(node))
     if (isAnyNew) expect(gone).toEqual([])
@@ -85,8 +85,10 @@ it('a reachable host is never replaced by a new one', () => {
  * Asserts that no candidate `better` than an added host was passed over, unless the added host is
  * the only one that can run the VM.
  */
-function checkAddedAfter(better: (one: HostCandidate, added: HostCandidate) => boolean): void {
-  check((plan, hosts) => {
+function checkAddedAfter(
+  better: (one: HostCandidate, added: HostCandidate) => boolean,
+): Promise<void> {
+  return check((plan, hosts) => {
     const { active } = plan
     const mayBeAlone = ({ node, freeMebibytes = Infinity }: HostCandidate): boolean =>
       node === hosts[0] && freeMebibytes >= ACTIVE
@@ -100,37 +102,37 @@ function checkAddedAfter(better: (one: HostCandidate, added: HostCandidate) => b
   })
 }
 
-it('hosts with fewer anti-affinity conflicts are added first', () => {
-  checkAddedAfter((one, added) => one.rivals < added.rivals)
+it('hosts with fewer anti-affinity conflicts are added first', async () => {
+  await checkAddedAfter((one, added) => one.rivals < added.rivals)
 })
 
-it('a gateway is added only after other hosts with no more anti-affinity conflicts', () => {
-  checkAddedAfter((one, added) => {
+it('a gateway is added only after other hosts with no more anti-affinity conflicts', async () => {
+  await checkAddedAfter((one, added) => {
     return added.isGateway && !one.isGateway && one.rivals <= added.rivals
   })
 })
 
-it('the plan does not depend on the order of the candidates', () => {
+it('the plan does not depend on the order of the candidates', async () => {
   const both = plans.chain((plan) => {
     const { length } = plan.candidates
     const shuffled = fc.shuffledSubarray([...plan.candidates], { minLength: length })
     return fc.tuple(fc.constant(plan), shuffled)
   })
-  fc.assert(
+  await fc.assert(
     fc.property(both, ([plan, others]) => {
       expect(planVmHosts({ ...plan, candidates: others })).toEqual(planVmHosts(plan))
     }),
   )
 })
 
-it('planning again after a plan is applied changes nothing', () => {
-  check((plan, hosts) => {
+it('planning again after a plan is applied changes nothing', async () => {
+  await check((plan, hosts) => {
     expect(planVmHosts({ ...plan, hosts })).toEqual(hosts)
   })
 })
 
-it('the first host of a new VM has enough memory to run it', () => {
-  check((plan) => {
+it('the first host of a new VM has enough memory to run it', async () => {
+  await check((plan) => {
     const { active: _, ...anew } = plan
     const [first] = planVmHosts({ ...anew, hosts: [] })
     const found = plan.candidates.find(({ node }) => node === first)

@@ -1,5 +1,5 @@
 import type { PlannedMove } from '@mycelium/component/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { planVmMoves, whyNotMoved } from '../../src/core/plan-vm-moves.ts'
 import { type NodeSketch, surveyed, type VmSketch } from './layout-kit.ts'
@@ -41,8 +41,8 @@ function rebalanced(nodes: Record<string, NodeSketch>, before: VmSketch[]): VmSk
   }, before)
 }
 
-it('each move is possible in its turn, keeps all hosts, and no guest moves twice', () => {
-  fc.assert(
+it('each move is possible in its turn, keeps all hosts, and no guest moves twice', async () => {
+  await fc.assert(
     fc.property(networks, ([nodes, vms]) => {
       const counts = (all: VmSketch[]): number[] => all.map(({ hosts }) => new Set(hosts).size)
       expect(counts(rebalanced(nodes, vms))).toEqual(counts(vms))
@@ -53,8 +53,8 @@ it('each move is possible in its turn, keeps all hosts, and no guest moves twice
   )
 })
 
-it('repeated plans come to rest', () => {
-  fc.assert(
+it('repeated plans come to rest', async () => {
+  await fc.assert(
     fc.property(networks, ([nodes, first]) => {
       let vms = first
       for (let round = 0; round < 10; round++) vms = rebalanced(nodes, vms)
@@ -64,10 +64,10 @@ it('repeated plans come to rest', () => {
   )
 })
 
-it('repeated plans come to rest across sites and trust domains', () => {
+it('repeated plans come to rest across sites and trust domains', async () => {
   const letters = fc.array(fc.constantFrom(...'xyz'), { minLength: 5, maxLength: 5 })
   const policy = fc.constantFrom('one', 'spread')
-  fc.assert(
+  await fc.assert(
     fc.property(networks, letters, letters, policy, ([plain, first], site, domain, sites) => {
       const nodes = Object.fromEntries(
         NAMES.map((name, at) => [name, { ...plain[name], site: site[at]!, domain: domain[at]! }]),
@@ -80,8 +80,8 @@ it('repeated plans come to rest across sites and trust domains', () => {
   )
 })
 
-it('nothing moves without a rule', () => {
-  fc.assert(
+it('nothing moves without a rule', async () => {
+  await fc.assert(
     fc.property(networks, ([nodes, vms]) => {
       const plain = vms.map((one) => ({ ...one, rules: {}, apartFrom: [] }))
       expect(planVmMoves(surveyed(nodes, plain))).toEqual({ moves: [], obstacles: [] })

@@ -1,6 +1,6 @@
 /** Checks snapshots against a model, under concurrent calls and power failures at any moment. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { BLOCK_BYTES, CHUNK_BYTES } from '../../src/constants.ts'
 import type { ImageLoan } from '../../src/image-loan.ts'
 import { contentOf, Machine } from './snapshot-kit.ts'
@@ -142,7 +142,7 @@ async function begin(model: Model, calls: readonly Call[]) {
   return { running: [volume.rollBack(name)], possible }
 }
 
-export const snapshotsStayExact: fc.IAsyncProperty<unknown> = fc.asyncProperty(
+export const snapshotsStayExact: fc.Property<unknown> = fc.property(
   fc.array(step, { minLength: 6, maxLength: 14 }),
   async (steps) => {
     const model = new Model()

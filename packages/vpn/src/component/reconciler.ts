@@ -6,7 +6,6 @@ import {
   type VirtualIpInit,
 } from '@mycelium/gateway'
 import type { AbortOptions } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { answerWith } from '@mycelium/vms/core'
 import { VPN_KEY } from '../constants.ts'
 import { nameServerIn } from '../core/addresses.ts'

@@ -2,7 +2,6 @@
 import type { BridgeRecovery } from '@mycelium/backup/component'
 import { NotReadyError, type Paths } from '@mycelium/component'
 import { type CommandContext, readPassword } from '@mycelium/component/cli'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { pause } from '@mycelium/interface/system'
 import { acceptInvitation } from '../../accept-invitation.ts'
 import { createBridge } from '../../bridge.ts'

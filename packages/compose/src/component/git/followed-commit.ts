@@ -1,7 +1,6 @@
 /** Fetches, checks and deploys the commits of a followed repository, as whoever has set that. */
 import { codeOf, ForbiddenError, UsageError } from '@mycelium/component'
 import { DEFAULT_NAMESPACE, splitRemedy } from '@mycelium/component/core'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { messageOf } from '@mycelium/interface/errors'
 import type { OpenContent } from '../../core/project-source.ts'
 import { GIVEN_ENV } from '../../read/checkout.ts'

@@ -1,5 +1,4 @@
 import { basename, join } from 'node:path'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { messageOf } from '@mycelium/interface/errors'
 import { createSeededRandom } from '@mycelium/simulator'
 import { DiskWorkload } from '../disk-workload.ts'

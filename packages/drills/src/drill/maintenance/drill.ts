@@ -2,7 +2,6 @@
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import type { Random } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { createSeededRandom } from '@mycelium/simulator'
 import { type ScheduledStep, scheduleSoak } from '../../core/soak-schedule.ts'
 import type { DrillNode } from '../drill-node.ts'

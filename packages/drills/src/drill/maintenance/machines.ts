@@ -1,5 +1,4 @@
 import { setTimeout } from 'node:timers/promises'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import type { CommandName, CommandOptions, CommandResult } from '../../node-client.ts'
 import { DrillNode } from '../drill-node.ts'
 import { Formation } from '../formation.ts'

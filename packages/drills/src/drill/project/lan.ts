@@ -1,6 +1,5 @@
 import { join } from 'node:path'
 import type { ProjectView } from '@mycelium/compose/component'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { DrillBucket } from '../drill-bucket.ts'
 import { DrillNode } from '../drill-node.ts'
 import { PROTECTED_MS_MAX } from '../failover-options.ts'

@@ -1,5 +1,4 @@
 import { NotReadyError, type RunningComponent } from '@mycelium/component'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import type { Context } from '../context.ts'
 import type { ALERT_COMMANDS } from './commands.ts'
 import { handlersOf } from './handlers.ts'

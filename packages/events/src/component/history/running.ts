@@ -1,7 +1,6 @@
 import { uptime } from 'node:os'
 import { NotReadyError, type RunningComponent } from '@mycelium/component'
 import type { NewEvent } from '@mycelium/component/core'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { unlessAborted } from '@mycelium/interface/system'
 import type { Context } from '../context.ts'
 import type { HISTORY_COMMANDS } from './commands.ts'

@@ -1,5 +1,4 @@
 import type { RunningComponent } from '@mycelium/component'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { holderDuties } from '../lan/duties.ts'
 import type { LanDeps } from '../lan/publisher.ts'
 import { describeDevices } from './describe.ts'

@@ -1,6 +1,5 @@
 import { type NodeContext, ReconcileLoop } from '@mycelium/component'
 import type { EdgePath } from '@mycelium/gateway'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import type { VmsView } from '../vms-view.ts'
 import { EDGE_KEY } from './commands.ts'

@@ -7,7 +7,6 @@ import {
 } from '@mycelium/component'
 import { jsonCodec, SignedRecordStore } from '@mycelium/component/records'
 import type { AbortOptions, LeaseView } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import type { PrimaryState } from '@mycelium/spores/component'
 import * as z from 'zod'
 import { type KnownAddress, nounOf, unaccepted, withHeld } from '../../core/known-addresses.ts'

@@ -82,8 +82,7 @@ export class MdnsSockets {
   at(own: string): MdnsSocket {
     for (const [address, { isClosed, problem }] of this.#sockets)
       if (isClosed || problem) this.#sockets.delete(address)
-    const socket = this.#sockets.get(own) ?? new MdnsSocket(this.#logger, own)
-    this.#sockets.set(own, socket)
+    const socket = this.#sockets.getOrInsertComputed(own, () => new MdnsSocket(this.#logger, own))
     return socket
   }
 }

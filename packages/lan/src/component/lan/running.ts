@@ -1,5 +1,4 @@
 import { NotReadyError, type RunningComponent } from '@mycelium/component'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { ALLOCATION_KEY, allocationStore } from '../network-address/store.ts'
 import { AddressChanges } from './address-changes.ts'
 import { AddressChecker } from './address-checker.ts'

@@ -1,6 +1,5 @@
 import { type Offer, ReconcileLoop } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { settingOf } from '../../core/network-address.ts'
 import type { LanPlan } from '../../core/plan.ts'
 import { StoredPlan } from '../lan/store.ts'

@@ -1,5 +1,4 @@
 import type { Providing } from '@mycelium/component'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { networkNameOf } from '../../core/mdns.ts'
 import { PORT_MAX } from '../../core/ports.ts'
 import type { Accept, AddressDeps } from './candidate.ts'

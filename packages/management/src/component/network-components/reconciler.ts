@@ -30,8 +30,10 @@ export class Reconciler implements AsyncDisposable {
 
   /** Returns a component. One that the network lacks is dropped in a pass that finds it idle. */
   componentOf(name: string): OwnComponent {
-    const own = this.#components.get(name) ?? new OwnComponent(this.#context, name)
-    this.#components.set(name, own)
+    const own = this.#components.getOrInsertComputed(
+      name,
+      () => new OwnComponent(this.#context, name),
+    )
     return own
   }
 

@@ -5,7 +5,6 @@ import {
   NotReadyError,
   type RunningComponent,
 } from '@mycelium/component'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { ArchiveExchange } from '../archive-exchange.ts'
 import type { Commands } from './commands.ts'

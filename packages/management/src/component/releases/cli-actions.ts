@@ -24,7 +24,7 @@ import {
   writeArchive,
 } from '@mycelium/component/signed'
 import { replaceFile } from '@mycelium/disk'
-import { ARCHITECTURES, stageRelease } from '../../releases/stage.ts'
+import { ARCHITECTURES, stageRelease, withOwnNode } from '../../releases/stage.ts'
 
 interface PackOptions {
   readonly key: string
@@ -75,7 +75,8 @@ export async function pack(
   const privateKey = await readKey(keyPath)
   const from = build ?? fileURLToPath((await localNodeOf(context)).packageUrl)
   const head = await inScratch(async (folder) => {
-    const version = await stageRelease(folder, { from, version: as, nodes: node })
+    const nodes = build === undefined ? withOwnNode(node) : node
+    const version = await stageRelease(folder, { from, version: as, nodes })
     const unsigned = await describeFolder(folder, { kind: 'release', name: 'mycelium', version })
     return await writeArchive(path, withSignature(unsigned, privateKey), folder)
   })

@@ -23,7 +23,7 @@ export const addRelease: AddCommand = (program, act) => {
   addPlaceOptions(
     add('trust', 'Let this machine run what a key has signed').argument('<key>', 'public key'),
   )
-  add('pack', 'Pack this program as a signed release')
+  add('pack', 'Pack this program and its Node as a signed release')
     .argument('<file>', 'file to write')
     .requiredOption('--key <file>', 'private key to sign with')
     .option('--as <version>', "version of the release (default: the program's)")

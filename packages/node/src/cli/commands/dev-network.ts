@@ -8,7 +8,6 @@ import {
   type NodeOptions,
   pathsOf,
 } from '@mycelium/component/cli'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { devLines } from '@mycelium/setup/core'
 import { configOf } from '../../config/read-config.ts'
 import { runCommand } from '../run-command.ts'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { shortOrLong } from '@mycelium/test-support/long-form'
 import {
@@ -35,7 +35,7 @@ const fileCall = fc
     ),
   )
 
-it('answers any calls with an errno, and charges exactly the files that exist', () => {
+it('answers any calls with an errno, and charges exactly the files that exist', async () => {
   const calls = fc.array(fc.oneof(anyCall, fileCall), { minLength: 60 })
   const property = fc.property(calls, (list) => {
     const guest = new Guest({ memoryBytesMax: MEMORY_BYTES + 4000 })
@@ -54,5 +54,5 @@ it('answers any calls with an errno, and charges exactly the files that exist', 
       expect(linkCount + openCount).toBeGreaterThan(0)
     }
   })
-  fc.assert(property, { numRuns: shortOrLong(100, 5000) })
+  await fc.assert(property, { numRuns: shortOrLong(100, 5000) })
 })

@@ -1,6 +1,6 @@
 import type { NodeId } from '@mycelium/interface'
 import { createSeededRandom } from '@mycelium/simulator'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { Entry } from '../../../src/core/discovery/entry.ts'
 import { GossipCore } from '../../../src/core/discovery/gossip-core.ts'
@@ -41,7 +41,7 @@ function bookAfter(reports: readonly Report[]): unknown {
   return { entries, hashes: core.step({ type: 'up', peer: PEER }, TIME) }
 }
 
-it('the book depends neither on the order of reports nor on repetitions', () => {
+it('the book depends neither on the order of reports nor on repetitions', async () => {
   const report = fc
     .tuple(fc.nat(3), fc.nat(3), fc.nat(1), fc.boolean())
     .map((one) => reportOf(...one))
@@ -49,7 +49,7 @@ it('the book depends neither on the order of reports nor on repetitions', () => 
     const twice = [...reports, ...reports]
     return fc.tuple(fc.constant(reports), fc.shuffledSubarray(twice, { minLength: twice.length }))
   })
-  fc.assert(
+  await fc.assert(
     fc.property(orders, ([one, other]) => void expect(bookAfter(other)).toEqual(bookAfter(one))),
   )
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { PrimaryState } from '../../../src/core/primary-state.ts'
 import { bytes, Kit, put, remove, transact } from '../state-kit.ts'
@@ -11,7 +11,7 @@ const step = fc.oneof(
 )
 const ZERO = bytes(1, '0'.charCodeAt(0))
 
-it('deletes exactly the keys that are due, with a snapshot at any point', () => {
+it('deletes exactly the keys that are due, with a snapshot at any point', async () => {
   const property = fc.property(fc.array(step, { maxLength: 150, size: 'max' }), (steps) => {
     const kit = new Kit({ history: { revisionsMax: 5, bytesMax: 1e6 } })
     kit.apply({ type: 'open-extensions' })
@@ -41,5 +41,5 @@ it('deletes exactly the keys that are due, with a snapshot at any point', () => 
     copy.restore(Buffer.concat([...kit.state.capture()]))
     expect(copy.digest()).toBe(kit.state.digest())
   })
-  fc.assert(property, { numRuns: 40 })
+  await fc.assert(property, { numRuns: 40 })
 })

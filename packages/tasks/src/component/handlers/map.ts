@@ -6,7 +6,6 @@
 import { createReadStream } from 'node:fs'
 import { type Conversation, type HandlerOptions, UsageError } from '@mycelium/component'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { Serial } from '@mycelium/interface/serial'
 import * as z from 'zod'
 import type { HeldBlob } from '../../by-hash/blob-store.ts'

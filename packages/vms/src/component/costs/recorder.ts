@@ -198,8 +198,10 @@ export class CostRecorder implements AsyncDisposable {
   }
 
   #keptOf(id: string): Kept {
-    const kept = this.#kept.get(id) ?? { history: new CostHistory(), fetchedIn: new Map() }
-    this.#kept.set(id, kept)
+    const kept = this.#kept.getOrInsertComputed(id, () => ({
+      history: new CostHistory(),
+      fetchedIn: new Map(),
+    }))
     return kept
   }
 }

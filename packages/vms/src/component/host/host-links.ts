@@ -1,7 +1,6 @@
 /** Creates the channels of a host process to other machines. */
 import { nodeIdOf, publicKeyIn } from '@mycelium/identity'
 import type { Clock, NodeId, Random } from '@mycelium/interface'
-import type { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import { ConnectionFailures, portsToTry } from '@mycelium/interface/net'
 import { createNodeChannels, type NodeChannels, type NodeChannelsInit } from '@mycelium/rhizomorph'
 import { HOST_TIMES, IDLE_GRACE_MS, PEER_TIMES } from '../channels/channel-times.ts'

@@ -11,7 +11,6 @@ import {
 import { VMS_MAX } from '@mycelium/gateway'
 import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
-import { AsyncDisposableStack } from '@mycelium/interface/disposal'
 import {
   OwnGateway,
   POLL_INTERVAL_MS,

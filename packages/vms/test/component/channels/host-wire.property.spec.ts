@@ -1,5 +1,5 @@
 import type { NodeId } from '@mycelium/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ZodError } from 'zod'
 import {
@@ -173,16 +173,16 @@ describe.each([
       expect(decode(encodeControl(message))).toEqual(message)
     }
 
-    it('survives encoding and decoding', () => {
-      fc.assert(
+    it('survives encoding and decoding', async () => {
+      await fc.assert(
         fc.property(messages, (message) => {
           expect(decode(encodeControl(message))).toEqual(message)
         }),
       )
     })
 
-    it('may have unknown fields, which are dropped', () => {
-      fc.assert(
+    it('may have unknown fields, which are dropped', async () => {
+      await fc.assert(
         fc.property(messages, fc.jsonValue(), (message, more) => {
           const inner = Object.entries(message).map(([key, value]: [string, unknown]) => {
             const isPlain = value instanceof Object && value.constructor === Object
@@ -194,15 +194,15 @@ describe.each([
       )
     })
 
-    it('that is damaged decodes to a valid message or is rejected', () => {
-      fc.assert(
+    it('that is damaged decodes to a valid message or is rejected', async () => {
+      await fc.assert(
         fc.property(messages, fc.nat(), fc.jsonValue(), (message, at, by) => {
           check(altered(message, { at, by }))
         }),
         { numRuns: 1_000 },
       )
-      fc.assert(fc.property(fc.uint8Array(), check))
-      fc.assert(
+      await fc.assert(fc.property(fc.uint8Array(), check))
+      await fc.assert(
         fc.property(messages, fc.nat(), (message, length) => {
           const encoded = encodeControl(message)
           check(encoded.subarray(0, length % encoded.length))

@@ -3,7 +3,7 @@ import { parseYaml, renderYaml } from '@mycelium/component/yaml'
 import { expect, it } from 'vitest'
 import { planDeployment } from '../../../src/component/cli/manifest.ts'
 import { VM_COMMANDS } from '../../../src/component/commands.ts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const quantity = fc
   .tuple(fc.double({ min: 0, max: 2_000, noNaN: true }), fc.constantFrom('', 'k', 'M', 'Mi', 'Gi'))
@@ -39,8 +39,8 @@ const manifest = fc.record(
   { requiredKeys: ['apiVersion', 'kind'] },
 )
 
-it('any manifest yields either a valid VM request or a one-line error', () => {
-  fc.assert(
+it('any manifest yields either a valid VM request or a one-line error', async () => {
+  await fc.assert(
     fc.property(manifest, (given) => {
       let lines: readonly string[]
       try {
@@ -56,12 +56,12 @@ it('any manifest yields either a valid VM request or a one-line error', () => {
   )
 })
 
-it('any file content either parses or yields a one-line error', () => {
+it('any file content either parses or yields a one-line error', async () => {
   const text = fc.oneof(
     fc.string(),
     fc.json().map((json) => renderYaml(JSON.parse(json))),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(text, (given) => {
       try {
         parseYaml('vm.yaml', given)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { PICTURE_SETTINGS } from '../../../src/core/screen/picture.ts'
 import { type RelayEffect, ScreenRelay } from '../../../src/core/screen/relay.ts'
@@ -37,9 +37,9 @@ function feed(bytes: Uint8Array, count: number, take: (part: Uint8Array) => Rela
   ).flat()
 }
 
-it('the viewer gets exactly the whole messages of servers that die at any byte', () => {
+it('the viewer gets exactly the whole messages of servers that die at any byte', async () => {
   const server = fc.record({ size, updates: fc.array(update), diesAt: fc.nat(300), step })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(server), (servers) => {
       const relay = start()
       let known = SIZE
@@ -63,11 +63,11 @@ it('the viewer gets exactly the whole messages of servers that die at any byte',
   )
 })
 
-it('servers that change at any byte get whole input', () => {
+it('servers that change at any byte get whole input', async () => {
   const pointer = bytesOf(5).map((rest) => Uint8Array.of(5, ...rest))
   const scanCode = bytesOf(10).map((rest) => Uint8Array.of(255, 0, ...rest))
   const inputs = fc.array(fc.oneof(fc.constant(KEY_DOWN), pointer, scanCode))
-  fc.assert(
+  await fc.assert(
     fc.property(inputs, step, (messages, count) => {
       const relay = start()
       const effects = feed(Buffer.concat(messages), count, (part) => {
@@ -80,9 +80,9 @@ it('servers that change at any byte get whole input', () => {
   )
 })
 
-it('any bytes are passed, awaited or refused with a reason', () => {
+it('any bytes are passed, awaited or refused with a reason', async () => {
   const noise = fc.array(fc.oneof(fc.constant(0), fc.nat(8), fc.nat(255)), { size: 'medium' })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom('fromServer', 'fromViewer'), noise, (side, bytes) => {
       try {
         start()[side](Uint8Array.from(bytes))
