@@ -1,5 +1,5 @@
 import { Duplex } from 'node:stream'
-import type { PoolingStream } from '@mycelium/interface/streams'
+import { type PoolingStream, readHalfOpen } from '@mycelium/interface/streams'
 import type { ResetCode } from './core/mux-types.ts'
 
 /** The smallest chunk whose memory is worth a write callback. */
@@ -107,6 +107,10 @@ export class MuxStream extends Duplex implements PoolingStream {
   deliverEnd(): void {
     this.#isEnded = true
     this.#pump()
+  }
+
+  override [Symbol.asyncIterator](): AsyncGenerator<Buffer, undefined> {
+    return readHalfOpen(this)
   }
 
   #pump(): void {

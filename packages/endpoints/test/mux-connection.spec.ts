@@ -57,6 +57,14 @@ describe('streams over a channel', () => {
     expect([near.errored, far.errored]).toEqual([null, null])
   })
 
+  it('a reader that leaves its loop early resets the stream', async () => {
+    const { client, streams } = connectEnds()
+    const near = await client.open({ signal: never })
+    near.on('error', () => {}).write('the first part')
+    for await (const _ of streams[0]!) break
+    expect(await closed(near)).toBeInstanceOf(Error)
+  })
+
   it('large data arrives intact in both directions', async () => {
     const { client, streams } = connectEnds()
     const near = await client.open({ signal: never })

@@ -79,6 +79,18 @@ function checkEnd(stream: Duplex, onEnd: (isRefusing: boolean) => void): void {
   })
 }
 
+/**
+ * Reads a stream like its own iterator, but leaves it writable after the end of its input. The
+ * iterator of Node 26 destroys it then. Leaving the loop early still destroys it.
+ */
+export async function* readHalfOpen(stream: Duplex): AsyncGenerator<Buffer, undefined> {
+  try {
+    yield* stream.iterator({ destroyOnReturn: false })
+  } finally {
+    if (!stream.readableEnded) stream.destroy()
+  }
+}
+
 /** Closes a stream abnormally, with a reset in the case of plain TCP. */
 export function cutOff(stream: Duplex): void {
   if (stream.destroyed) return

@@ -1,4 +1,5 @@
 import { Duplex } from 'node:stream'
+import { readHalfOpen } from '@mycelium/interface/streams'
 import { WINDOW_BYTES } from '../constants.ts'
 import type { ClientSession } from '../core/client-session.ts'
 import type { ProcessDefinition } from '../core/definition.ts'
@@ -35,6 +36,10 @@ export class Connection extends Duplex {
   /** True once the program has closed its end, and all that it wrote has arrived. */
   get #isClosed(): boolean {
     return this.#session.isOutputEnded && this.#session.isInputClosed
+  }
+
+  override [Symbol.asyncIterator](): AsyncGenerator<Buffer, undefined> {
+    return readHalfOpen(this)
   }
 
   override _read(): void {
