@@ -182,16 +182,16 @@ test('bundled with those external that the docs name, every face can be imported
   await installed.run(installed.node, [outfile], { cwd })
 })
 
-test('on Node 20, the import of every face names the version that it needs', async () => {
+test('on Node 24, the import of every face names the version that it needs', async () => {
   const needed = published[0]?.engines.node.slice('>='.length)
-  const message = `the @mycelium libraries need Node ${needed} or newer, this is 20.0.0`
+  const message = `the @mycelium libraries need Node ${needed} or newer, this is 24.0.0`
   // That entry is a part of the node, and imports none of our libraries.
   const checked = faces.filter((face) => face !== '@mycelium/traces')
   const code = `import assert from 'node:assert'
 for (const face of ${JSON.stringify(checked)}) {
   await assert.rejects(import(face), { message: '${message}' }, face)
 }`
-  const node = installNode('20.0.0', join(folder, 'node-20'))
+  const node = installNode('24.0.0', join(folder, 'node-24'))
   const cwd = join(installed.programs, own.name)
   await installed.run(node, ['--input-type=module', '--eval', code], { cwd })
 })
