@@ -1,3 +1,4 @@
+import assert from 'node:assert'
 import { createWorld, type SimulationResult } from '@mycelium/simulator'
 import * as fc from 'fast-check'
 
@@ -10,8 +11,8 @@ export async function checkProperties(
   seed: number,
 ): Promise<SimulationResult> {
   for (const [rule, property] of Object.entries(properties)) {
-    await fc.assert(property, { seed, endOnFailure: true }).catch((cause: Error) => {
-      throw new Error(`not true: ${rule}\n${cause.message}`, { cause })
+    await fc.assert(property, { seed, endOnFailure: true }).catch(({ message }: Error) => {
+      assert.fail(`not true: ${rule}\n${message}`)
     })
   }
   return createWorld({ seed }).result()
