@@ -217,7 +217,11 @@ describe('kv txn', () => {
       ],
       ['a comparison with nothing', () => compares({ key: 'a' }), condition],
       ['a revision that is text', () => compares({ key: 'a', modRevision: '1' }), condition],
-      ['half a revision', () => compares({ key: 'a', modRevision: 1.5 }), condition],
+      [
+        'half a revision',
+        () => compares({ key: 'a', modRevision: 1.5 }),
+        after('.*modRevision: must be a whole number'),
+      ],
       [
         'revision -1',
         () => compares({ key: 'a', modRevision: -1 }),
