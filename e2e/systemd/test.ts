@@ -67,7 +67,7 @@ console.log(`1..${parts.length}`)
 
 async function runOnStockMachine(name: string, session: string): Promise<boolean> {
   const debian = prepareRoot('debian-12')
-  downloadPackages(debian, ['--no-install-recommends', 'qemu-system-x86'])
+  downloadPackages(debian, ['--no-install-recommends', 'qemu-system-x86', 'libatomic1'])
   const layer = join(cache, 'layer')
   // The machines have no Internet, so they get Compose and WireGuard in their caches.
   const cacheFolder = join(layer, 'opt/session/cache')
