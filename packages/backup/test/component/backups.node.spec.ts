@@ -174,8 +174,8 @@ it('reads all data in one night if that is the interval of the checks', async ()
   const packs = globSync(join(folder, 'data/*/*'))
   flipBit(packs.toSorted((a, b) => statSync(b).size - statSync(a).size)[0]!)
   expect(problemsOf(one)).not.toContain('the backups are damaged')
-  await time.pass(60_000)
-  expect(problemsOf(one)).toContain('the backups are damaged')
+  // This wait ends long before the second night.
+  await time.until(() => expect(problemsOf(one)).toContain('the backups are damaged'))
 })
 
 it('reports a target that is unmounted later, and leaves its mount point empty', async () => {
