@@ -235,6 +235,12 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
     ['any', shell('any'), append('export type A = any'), 'no-explicit-any'],
     ['console', shell('console'), append('console.log(1)\nexport {}'), 'no-console'],
     ['default export', shell('default'), append('export default 1'), 'no-restricted-exports'],
+    [
+      'recursive readdir',
+      shell('readdir'),
+      append("import { readdirSync } from 'node:fs'\nreaddirSync('.', { recursive: true })"),
+      'It follows symlinks',
+    ],
     ['export *', shell('star'), append("export * from 'node:fs'"), 'Name what is exported'],
     [
       'clock in a core',

@@ -37,6 +37,10 @@ function forbid(selector: string, message: string): Rule {
 const rules: Readonly<Record<string, Rule>> = {
   'max-len': maxLen,
   'no-export-all': forbid('ExportAllDeclaration', 'Name what is exported.'),
+  'no-recursive-readdir': forbid(
+    'CallExpression[callee.name=/^readdir/] > ObjectExpression > [key.name="recursive"]',
+    'It follows symlinks: use listTree of @mycelium/disk.',
+  ),
   'no-current-date': forbid(
     'NewExpression[callee.name="Date"][arguments.length=0]',
     'src/core/ is deterministic: take it as an argument.',

@@ -29,6 +29,7 @@ test('the functions', async () => {
       openPrivateFile: [path, { access: 'read' }],
       readPrivateFile: [path, 100],
       makePrivate: [path],
+      listTree: [root],
       makeFolders: [root, 0o700],
       writeAll: [file, bytes, 0],
       readAll: [file, Buffer.alloc(5), 0],

@@ -1,9 +1,9 @@
 /** Archives as directories: the one that is packed, and the one that a machine runs. */
 import { createHash, randomUUID } from 'node:crypto'
 import { createReadStream } from 'node:fs'
-import { open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
+import { open, readFile, rename, rm, stat } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
-import { makeFolders, syncFolder, TEMPORARY_SUFFIX, writeAll } from '@mycelium/disk'
+import { listTree, makeFolders, syncFolder, TEMPORARY_SUFFIX, writeAll } from '@mycelium/disk'
 import { UsageError } from '../errors.ts'
 import { writeStateFile } from '../state-file.ts'
 import { type Archive, archiveOf, readArchive } from './archive.ts'
@@ -84,7 +84,7 @@ export async function verifyFolder(folder: string): Promise<ArchiveHead> {
 }
 
 async function pathsIn(folder: string): Promise<string[]> {
-  return (await readdir(folder, { recursive: true, withFileTypes: true }))
+  return (await listTree(folder))
     .filter((entry) => !entry.isDirectory())
     .map(({ parentPath, name }) => relative(folder, join(parentPath, name)))
     .sort()

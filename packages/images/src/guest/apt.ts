@@ -1,5 +1,6 @@
 import { mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { listTree } from '@mycelium/disk'
 import type { AbortOptions } from '@mycelium/interface'
 import { downloadBytes, downloadNames, whyUnreached } from '../core/debian.ts'
 import { GuestImageError } from '../errors.ts'
@@ -279,8 +280,8 @@ function offline(why: string): GuestImageError {
 /** Returns true if a file in the directory or below it has any bytes. */
 async function hasContent(folder: string): Promise<boolean> {
   try {
-    const names = await readdir(folder, { recursive: true })
-    const all = await Promise.all(names.map((name) => stat(join(folder, name))))
+    const entries = await listTree(folder)
+    const all = await Promise.all(entries.map((one) => stat(join(one.parentPath, one.name))))
     return all.some((one) => one.isFile() && one.size > 0)
   } catch {
     return true // apt has just moved a finished file

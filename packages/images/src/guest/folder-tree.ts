@@ -1,5 +1,6 @@
-import { lstat, readdir, readlink } from 'node:fs/promises'
+import { lstat, readlink } from 'node:fs/promises'
 import { join, relative } from 'node:path'
+import { listTree } from '@mycelium/disk'
 import { FileTree, type FolderNode } from '../core/file-tree.ts'
 import type { TarEntry } from '../core/tar.ts'
 
@@ -20,7 +21,7 @@ export async function treeOfFolder(
 ): Promise<FolderTree> {
   const tree = new FileTree()
   const contents: string[] = []
-  for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
+  for (const entry of await listTree(folder)) {
     const absolute = join(entry.parentPath, entry.name)
     const path = relative(folder, absolute)
     const { mode, size: bytes } = await lstat(absolute)

@@ -1,5 +1,6 @@
 import { chmod, copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
+import { listTree } from '@mycelium/disk'
 import { KERNEL_MODULES, kernelPackages } from '../core/debian.ts'
 import type { KernelModule } from '../core/guest.ts'
 import { brokenPackage, type BuildContext, unpackPackages } from './build-context.ts'
@@ -62,11 +63,8 @@ export async function keepKernel(
   if (image === undefined) throw brokenPackage(build, `${kernelPackage} holds no kernel`)
   await copyReadable(join(boot, image), join(folder, 'vmlinuz'))
   await mkdir(join(folder, 'modules'))
-  // Without `withFileTypes`, Node follows symlinks, some of which lead into this machine's /etc.
-  for (const { name, parentPath } of await readdir(tree, {
-    recursive: true,
-    withFileTypes: true,
-  })) {
+  // Some symlinks of the package lead into this machine's /etc, and must not be followed.
+  for (const { name, parentPath } of await listTree(tree)) {
     if (!/\.ko(\.\w+)?$/.test(name) || !KERNEL_MODULES.includes(moduleName(name))) continue
     await copyReadable(join(parentPath, name), join(folder, 'modules', name))
   }

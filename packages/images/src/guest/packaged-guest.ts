@@ -1,5 +1,6 @@
-import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
+import { mkdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { listTree } from '@mycelium/disk'
 import type { CpioEntry } from '../core/cpio.ts'
 import { withLibraries } from '../core/debian.ts'
 import { guestEntries, type GuestProgram, programKernelArguments } from '../core/guest.ts'
@@ -73,7 +74,7 @@ async function fetchProgram(
 
 /** Reads a directory as archive entries under `prefix`. */
 export async function readTree(folder: string, prefix: string): Promise<CpioEntry[]> {
-  const found = await readdir(folder, { recursive: true, withFileTypes: true })
+  const found = await listTree(folder)
   const paths = found.map((entry) => ({ entry, path: join(entry.parentPath, entry.name) }))
   // Sort, so that parents come first and the order is reproducible.
   paths.sort((left, right) => (left.path < right.path ? -1 : 1))
