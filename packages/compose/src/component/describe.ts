@@ -1,6 +1,7 @@
 /** Describes the status of projects, as data and as text. */
 import { publicKeyOf } from '@mycelium/identity'
 import { pause, within } from '@mycelium/interface/system'
+import { failureMessage } from '../core/failure-message.ts'
 import {
   conditionOf,
   type Conditions,
@@ -24,8 +25,7 @@ import { findGuest, type FindOptions, halfRemoved, isolatedNote } from './guest.
 import { offeredHealth, offeredRestarts } from './health-offers.ts'
 import { describeSite, siteOf } from './https/sites.ts'
 import type { ProjectRecord } from './store.ts'
-import { mayGoBack } from './troubles.ts'
-import { offeredFacts } from './troubles.ts'
+import { mayGoBack, offeredFacts } from './troubles.ts'
 
 /** The timeout of a summary, which matches how long `status` waits for a component. */
 const SUMMARY_MS_MAX = 2_000
@@ -85,7 +85,7 @@ export async function describe(
     ...(record.following && { isFollowing: true }),
     urls: [...(site?.urls ?? []), ...withLinks(urls, record.httpCandidates)],
     notes: [
-      ...(containers ?? []).flatMap(waitingNote),
+      ...(containers ?? []).flatMap(startNote),
       ...outOfMemoryNotes({ services, vm }),
       ...failureNote(context, record),
       ...followFindings(record).map(noteOf),
@@ -293,7 +293,10 @@ function failureNote({ failedDeploys }: Context, { name, stage }: ProjectRecord)
   return cause === undefined ? [] : [`The last deploy from this node failed: ${cause}`]
 }
 
-function waitingNote({ name, waitsFor }: ServiceStatus): string[] {
+/** Says what keeps a container from starting, which its logs cannot tell. */
+function startNote({ name, waitsFor, startError, isStopped }: ServiceStatus): string[] {
+  if (waitsFor === undefined && startError !== undefined && !isStopped)
+    return [failureMessage(`${name} could not start`, { said: startError })]
   if (waitsFor?.problem === undefined) return []
   const { share, problem } = waitsFor
   return [`${name} waits for the share ${share}, and then starts by itself: ${problem}`]

@@ -11,6 +11,8 @@ export interface ServiceStatus {
   readonly health?: 'starting' | 'healthy' | 'unhealthy'
   /** Present only when the container has exited. */
   readonly exitCode?: number
+  /** Why the engine could not start it. Its logs then have nothing of that attempt. */
+  readonly startError?: string
   /** True if it was stopped with `stop`, so that a boot does not start it. */
   readonly isStopped: boolean
   /** The start time by the guest's clock, in RFC 3339. It changes on each restart. */

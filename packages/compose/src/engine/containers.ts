@@ -97,7 +97,14 @@ export async function servicesOf(
   const isAllRunning = containers.every(({ State }) => State.Status === 'running')
   const roster = isAllRunning ? { services: {}, stopped: [] } : await readRoster(api)
   const services = containers.map((container): ServiceStatus => {
-    const { Status: state, Health, ExitCode, StartedAt, OOMKilled } = container.State
+    const {
+      Status: state,
+      Health,
+      ExitCode,
+      StartedAt,
+      OOMKilled,
+      Error: startError,
+    } = container.State
     const { Memory } = container.HostConfig
     const name = serviceOf(container)
     return {
@@ -107,6 +114,7 @@ export async function servicesOf(
       state,
       ...(state === 'running' && Health && { health: Health.Status }),
       ...(state === 'exited' && { exitCode: ExitCode }),
+      ...(state !== 'running' && startError && { startError }),
       isStopped: state !== 'running' && roster.stopped.includes(name),
       startedAt: StartedAt,
       ...(OOMKilled && { isOutOfMemory: true }),

@@ -60,6 +60,13 @@ it('reports the standbys that are in sync', async () => {
   expect((await reportOf(await start())).standbys).toEqual([OTHER])
 })
 
+it('ps says why the engine could not start a service', async () => {
+  const kit = await start()
+  const cause = 'Bind for 0.0.0.0:80 failed: port is already allocated'
+  kit.engine.change('db', { Status: 'exited', ExitCode: 255, Error: cause })
+  expect((await kit.view()).notes).toContainEqual(saying(`db could not start: ${cause}`))
+})
+
 it('a disk is a risk at 80 % and a failure when it is full, also in the history', async () => {
   const kit = await start()
   kit.engine.probeLines = probeLines(200)
@@ -218,7 +225,8 @@ describe('probes', () => {
     service.close()
     const message = saying(`clients get no answer from ${service.label}. To do: `)
     await untilReported(kit, { state: 'degraded', message, dependsOn: ['unreachable'] })
-    expect((await kit.view()).state).toBe('degraded')
+    const { state, notes } = await kit.view()
+    expect([state, notes]).toEqual(['degraded', [saying('to try again: mycelium restart shop')]])
     await service.open()
     await untilReported(kit, { state: 'running' })
     expect(kit.history.join()).toMatch(/shop answers again\. Its clients waited at least \d\d s/)

@@ -56,7 +56,7 @@ it.skipIf(lack)(
       (tail -n +1 -f /run/log | watch_log) > /run/watched 2>&1 &`)
     const inWeb = () => execute(engine, { service: 'web', command: ['true'] }).catch(String)
     await expect.poll(inWeb, PATIENCE).toMatchObject({ code: 0 })
-    expect(await shell('cat /run/watched')).toContain('API listen')
+    expect(await shell('cat /run/watched')).toContain('level=error')
     expect(await inOther('test -e /dev/shm/kept')).toMatchObject({ code: 0 })
   },
 )

@@ -70,14 +70,33 @@ clear_stale_task() {
   ask POST "/containers/$1/start" > /dev/null
 }
 
-# Copies the engine's log from input to output, and clears the stale tasks that it names.
+await_engine() { until [ -S /run/docker.sock ] && ask GET /_ping > /dev/null; do sleep 1; done; }
+
+# Restarts the engine once it has removed the stale endpoints of an interrupted container start.
+# It has reserved their published ports before, and frees those only for an endpoint that a sandbox
+# lists. So it would refuse the container for good (Moby 26.1: `restorePortAllocations` and
+# `cleanupLocalEndpoints` in `libnetwork`). Running containers are not affected.
+free_stale_ports() {
+  await_engine
+  echo 'the engine is restarted, because it may hold the ports of an interrupted start'
+  pid=$(cat /run/dockerd.pid)
+  [ -e /run/stopping ] || kill "$pid"
+  while [ -e "/proc/$pid" ]; do sleep 0.2; done
+  rmdir /run/stale-ports
+}
+
+# Copies the engine's warnings and errors from input to output, and repairs what its log names.
 watch_log() {
   while IFS= read -r line; do
-    printf '%s\n' "$line"
-    case $line in *'create task for container'*': already exists'*)
-      id=${line%%': already exists'*}
-      clear_stale_task "${id##* }" &
+    case $line in
+      *' level=info msg="Removing stale endpoint '*)
+        mkdir /run/stale-ports 2> /dev/null && { free_stale_ports & } ;;
+      *' level=info '*) continue ;;
+      *'create task for container'*': already exists'*)
+        id=${line%%': already exists'*}
+        clear_stale_task "${id##* }" &
     esac
+    printf '%s\n' "$line"
   done
 }
 
@@ -87,7 +106,7 @@ start_engine() {
   watch_log <> /run/log | logger -t engine &
   keep_containers true
   keep_running containerd --config /etc/guest/containerd.toml &
-  keep_running dockerd --config-file /run/daemon.json --pidfile /run/dockerd.pid --log-level warn \
+  keep_running dockerd --config-file /run/daemon.json --pidfile /run/dockerd.pid \
     --containerd /run/containerd/containerd.sock --storage-driver overlay2 \
     --host unix:///run/docker.sock --host tcp://0.0.0.0:2376 \
     --tlsverify --tlscacert /run/boot/ca.pem --tlscert $identity --tlskey $identity &
@@ -119,7 +138,8 @@ forget_containers_of_other_disk() {
 }
 
 start_project() {
-  until [ -S /run/docker.sock ] && ask GET /_ping > /dev/null; do sleep 1; done
+  await_engine
+  while [ -e /run/stale-ports ]; do sleep 1 && await_engine; done
   say 'engine has started'
   ask GET /images/mycelium-tools/json > /dev/null ||
     ask POST /images/load /usr/share/mycelium/tools.tar > /run/log

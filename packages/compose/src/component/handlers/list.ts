@@ -26,9 +26,12 @@ export async function list(
     const { view, shortages } = withUsage
       ? await addUsage(context, record, plain, { signal })
       : { view: plain, shortages: undefined }
+    const listed = view.services.map(({ name, condition }) => [name, condition] as const)
+    const conditions = listed.length > 0 ? Object.fromEntries(listed) : undefined
+    const fresh = { conditions, ...(shortages && { shortages }) }
+    const found = await findTroubles(context, { record, vm: view.vm, lan, fresh }, { signal })
     // The view already shows the services, as the engine has just listed them.
-    const fresh = { conditions: undefined, ...(shortages && { shortages }) }
-    const troubles = await findTroubles(context, { record, vm: view.vm, lan, fresh }, { signal })
+    const troubles = found.filter(({ kind }) => kind !== 'services' && kind !== 'replaced')
     const current = describeUpdates(context, record, network)
     const notes = [...new Set([...troubles.map(noteOf), ...view.notes, ...current.notes])]
     const isNew = view.state === 'unfinished' && (await isBeingCreated(context, record, { signal }))
