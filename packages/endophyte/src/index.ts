@@ -26,7 +26,7 @@ export type {
 } from './booting/types.ts'
 export type { BootOrder } from './core/boot-turn.ts'
 export { KERNEL_ARGUMENTS_BYTES_MAX } from './core/qemu-command.ts'
-export { type DiskState, generationOfEpoch, holdsAll, type LastLease } from './core/disk-state.ts'
+export { type DiskState, holdsAll, type LastLease } from './core/disk-state.ts'
 export { type DiskCopyOptions, exportDisk, importDisk } from './disk/disk-export.ts'
 export { asideFolderOf, readDiskState, readDiskTime, setAsideIfAhead } from './disk/disk-files.ts'
 export type { DiskScrubResult } from './disk/disk-scrub.ts'

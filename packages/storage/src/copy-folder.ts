@@ -357,10 +357,9 @@ async function mayHaveSnapshots(folder: string): Promise<boolean> {
 
 function decodeHeader(path: string, bytes: Buffer): CopyHeader {
   try {
-    const { version, disk, promised, failedBoot } = JSON.parse(bytes.toString()) as Record<
-      string,
-      unknown
-    >
+    const { version, disk, promised, failedBoot, mayBeAhead } = JSON.parse(
+      bytes.toString(),
+    ) as Record<string, unknown>
     if (version !== VERSION)
       throw new RangeError(`version must be ${VERSION}, got ${String(version)}`)
     if (
@@ -368,7 +367,12 @@ function decodeHeader(path: string, bytes: Buffer): CopyHeader {
       typeof promised === 'string' &&
       typeof failedBoot === 'string'
     ) {
-      return { disk, promised: BigInt(promised), failedBoot }
+      return {
+        disk,
+        promised: BigInt(promised),
+        failedBoot,
+        ...(mayBeAhead === true && { mayBeAhead }),
+      }
     }
     throw new TypeError('a field is missing')
   } catch (cause) {

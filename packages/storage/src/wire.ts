@@ -72,6 +72,8 @@ const REPLIES = [
 const FIRST_REPLY = 128
 const FAULTS = ['fenced', 'full', 'failed', 'damaged', 'broken', 'missing'] as const
 const KINDS = ['data', 'zero', 'hole'] as const
+/** The optional third word of a `welcome`. Older releases ignore it. */
+const AHEAD = 'ahead'
 const LENGTHS_MAX = {
   read: PIECE_BYTES,
   hashes: REGION_BYTES,
@@ -133,7 +135,7 @@ function fieldsOf(message: AnyRequest | Reply): Partial<Fields> {
     case 'welcome':
       return {
         flag: Number(message.keepsSnapshots),
-        bytes: encodeWords([message.disk, message.boot]),
+        bytes: encodeWords([message.disk, message.boot, ...(message.mayBeAhead ? [AHEAD] : [])]),
       }
     case 'snapshot':
     case 'snapshot-remove':
@@ -252,7 +254,8 @@ function replyOf(type: Reply['type'], fields: Fields): Reply {
       return { type }
     case 'welcome': {
       const words = decodeWords(bytes)
-      return { type, disk: oneOf(words, 0), boot: oneOf(words, 1), keepsSnapshots: flag === 1 }
+      const [disk, boot] = [oneOf(words, 0), oneOf(words, 1)]
+      return { type, disk, boot, keepsSnapshots: flag === 1, mayBeAhead: words[2] === AHEAD }
     }
     case 'listed':
       return { type, snapshots: bytes.length === 0 ? [] : decodeWords(bytes) }

@@ -1,5 +1,6 @@
 /** Tests that volumes survive restarts and changes of the members of real stores. */
 import { randomBytes } from 'node:crypto'
+import { globSync, readFileSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -30,13 +31,17 @@ async function createMembers(count: number) {
     await using _cluster = member?.cluster
     await member?.storage.close()
   }
+  const addStorage = async (index: number, cluster: Store): Promise<Member> => {
+    const directory = join(root, String(index))
+    const member = { cluster, storage: await openStorage({ directory, cluster, slowMs: 2_000 }) }
+    running.set(index, member)
+    return member
+  }
   const start = async (index: number, list: readonly number[] = [0, 1, 2]): Promise<Member> => {
     const directory = join(root, String(index))
     const members = list.map((at) => addresses[at]!)
     const cluster = await openStore({ directory, listen: addresses[index]!, members, secret })
-    const member = { cluster, storage: await openStorage({ directory, cluster, slowMs: 2_000 }) }
-    running.set(index, member)
-    return member
+    return await addStorage(index, cluster)
   }
   onTestFinished(async () => {
     await Promise.allSettled([...running.keys()].map(stop))
@@ -45,9 +50,12 @@ async function createMembers(count: number) {
   const first = await Promise.all([0, 1, 2].map((index) => start(index)))
   await Promise.all(first.map(({ cluster }) => cluster.ready({ voters: 3 })))
   return {
+    root,
     addresses,
     start,
     stop,
+    closeStorage: (index: number) => running.get(index)!.storage.close(),
+    reopenStorage: (index: number) => addStorage(index, running.get(index)!.cluster),
     at: (index: number): Member => running.get(index)!,
     erase: (index: number, part = '') => rm(join(root, String(index), part), { recursive: true }),
   }
@@ -112,7 +120,6 @@ test('the replicas of a replaced member move before it is removed', LONG, async 
   const newcomer = await members.start(3, list)
   await members.stop(0)
   const { cluster, storage } = await members.start(0, list)
-  await cluster.ready()
   const open = await storage.open('open', { create: { ...create, replicas: 1 }, ttlMs: 60_000 })
   await open.moveTo([members.at(2).cluster.self])
   await open.write(0, BLOCK, { fua: true })
@@ -167,4 +174,32 @@ test('no replica leaves a running member whose snapshots are unknown', LONG, asy
   const statuses = (): string => [0, 1].map((at) => members.at(at).cluster.status().message).join()
   await vi.waitFor(() => expect(statuses()).toContain(`may have snapshots on ${leaving}`), PATIENCE)
   expect(await replicasOf(members.at(0).storage, 'web')).toEqual(inSyncOn([leaving, staying]))
+})
+
+test('replicas that are newer than a restored record are set aside', LONG, async () => {
+  const members = await createMembers(3)
+  const backup = join(members.root, 'store.backup')
+  const newer = Buffer.alloc(BLOCK.length, 8)
+  await writeClosed(members.at(0).storage, 'web')
+  await members.at(0).cluster.backup(backup)
+  await members.closeStorage(0)
+  {
+    await using volume = await members.at(1).storage.open('web')
+    await volume.write(0, newer, { fua: true })
+  }
+  await Promise.all([1, 2].map(members.closeStorage))
+
+  const { cluster, storage } = await members.reopenStorage(0)
+  await cluster.restore(backup)
+  await using _volume = await storage.open('web')
+  await Promise.all([1, 2].map(members.reopenStorage))
+
+  const firstBlocks = (index: number): Buffer[] =>
+    globSync(join(members.root, `${index}/volumes/copies/*`))
+      .toSorted()
+      .map((folder) => readFileSync(join(folder, 'image')).subarray(0, BLOCK.length))
+  await vi.waitFor(() => {
+    expect([0, 1, 2].map(firstBlocks)).toEqual([[BLOCK], [BLOCK, newer], [BLOCK, newer]])
+  }, PATIENCE)
+  await storage.ready()
 })

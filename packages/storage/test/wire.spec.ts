@@ -62,10 +62,18 @@ test('the version 1 encoding is stable', () => {
 })
 
 test('a welcome without the flag, as older releases send it, promises no snapshots', () => {
-  const welcome = { type: 'welcome', disk: 'd', boot: 'b', keepsSnapshots: false } as const
+  const welcome = {
+    type: 'welcome',
+    disk: 'd',
+    boot: 'b',
+    keepsSnapshots: false,
+    mayBeAhead: false,
+  } as const
   const frame = encode(welcome)
   expect(Buffer.from(frame).toString('hex', 4, 8)).toBe('01810000')
   expect(decodeReply(frame, crc32).message).toEqual(welcome)
+  const ahead = { ...welcome, mayBeAhead: true }
+  expect(decodeReply(encode(ahead), crc32).message).toEqual(ahead)
 })
 
 test('out-of-range, truncated or corrupted frames are rejected', () => {

@@ -3,7 +3,7 @@
  * guest may boot from that copy after all hosts with its memory have failed.
  */
 import type { FencingEpoch, NodeId } from '@mycelium/interface'
-import type { DiskEnd } from '@mycelium/storage/core'
+import { type DiskEnd, generationOfEpoch } from '@mycelium/storage/core'
 import { DiskError } from '../errors.ts'
 import { ALL_EPOCHS } from './resync.ts'
 import type { VmRecord } from './vm-record.ts'
@@ -74,11 +74,6 @@ export function holdsAll(state: DiskState, { epoch, record }: LastLease, self: N
   // A lease store that was restored from a backup does not know the later leases.
   if (state.kind === 'used' && state.fencing >= epoch) return true
   return record.inSync.includes(self)
-}
-
-/** Returns the generation of a lease epoch or version. A restore of the leases raises it. */
-export function generationOfEpoch(epoch: bigint): bigint {
-  return epoch >> 32n
 }
 
 /**

@@ -44,7 +44,7 @@ export const FINDINGS = defineFindings({
   'replica-set-aside': {
     scope: 'machine',
     severity: 'warning',
-    message: 'a replica of volume {volume} has newer data that accept-loss gave up',
+    message: 'a replica of volume {volume} was set aside, and may have data that the volume lacks',
     fix: 'copy what you need from the raw disk image {path}/image, then delete that directory',
   },
   'replica-last': {

@@ -1,6 +1,7 @@
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { setAside } from '../copy-folder.ts'
+import { inspectCopy, setAside } from '../copy-folder.ts'
+import { isRestoredSince } from '../core/generation.ts'
 import { isLeftBehind } from '../core/plan-volume.ts'
 import { isCopyName } from '../data-path.ts'
 import { idsOf } from './definition.ts'
@@ -54,12 +55,14 @@ export class Sweeper {
     }
   }
 
-  /** Returns the `disk` of a local replica, if its newer writes were given up. */
+  /** Returns the `disk` of a local replica, if an owner or a restore gave up its newer writes. */
   async #abandonedDisk(id: string, name: string, signal: AbortSignal): Promise<string | undefined> {
-    const { record } = await this.#deps.holders.leaseState(id, signal)
-    if (record?.abandoned === undefined) return undefined
-    const { disk } = await describeCopy(this.#folder, name)
-    return record.abandoned.some((one) => one.disk === disk) ? disk : undefined
+    const { record, version } = await this.#deps.holders.leaseState(id, signal)
+    const found = record && (await inspectCopy(join(copiesFolderOf(this.#folder), name)))
+    if (!found?.isComplete) return undefined
+    const isListed = record?.abandoned?.some((one) => one.disk === found.disk) ?? false
+    const mayBeAhead = found.mayBeAhead ?? isRestoredSince(found.promised, version)
+    return isListed || mayBeAhead ? found.disk : undefined
   }
 
   /**

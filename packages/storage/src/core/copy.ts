@@ -7,6 +7,7 @@
  */
 import type { FencingEpoch, MonotonicMs } from '@mycelium/interface'
 import { RETRY_MS } from '../constants.ts'
+import { isRestoredSince } from './generation.ts'
 import {
   type Change,
   DONE,
@@ -30,6 +31,11 @@ export interface CopyHeader {
    * on the disk.
    */
   readonly failedBoot: string
+  /**
+   * Present from the first `hello` after a restore of the leases until an owner has used the
+   * replica. The restored record cannot tell whether it has writes that the others lack.
+   */
+  readonly mayBeAhead?: true
 }
 
 /** An operation on a replica's files. All except a `Change` are durable when they complete. */
@@ -225,8 +231,10 @@ export class Copy {
       }
       case 'grow':
         return yield* this.#grow(job, request.sizeBytes)
-      case 'flush':
-        return yield* this.#flush(job)
+      case 'flush': {
+        const confirmed = yield* this.#confirm(job)
+        return confirmed.type === 'done' ? yield* this.#flush(job) : confirmed
+      }
       case 'snapshot':
         return yield* this.#snapshot(job, request.snapshot)
       case 'lend':
@@ -256,7 +264,9 @@ export class Copy {
     this.#session = undefined
     this.#marks = new Set(opened.marks)
     this.#sizeBytes = 0
-    const header = (this.#header = { disk, promised: epoch, failedBoot })
+    const mayBeAhead = opened.header.mayBeAhead ?? isRestoredSince(promised, epoch)
+    const header = { disk, promised: epoch, failedBoot, ...(mayBeAhead && { mayBeAhead }) }
+    this.#header = header
     let reply = epoch === promised ? DONE : yield* this.#do(job, { type: 'save', header })
     if (reply.type === 'done') reply = yield* this.#grow(job, sizeBytes)
     if (reply.type === 'done' && disk !== hello.disk && !hello.isNew) {
@@ -264,7 +274,16 @@ export class Copy {
     }
     if (reply.type !== 'done') return reply
     this.#session = job.session
-    return { type: 'welcome', disk, boot: this.#boot, keepsSnapshots: opened.keepsSnapshots }
+    const { keepsSnapshots } = opened
+    return { type: 'welcome', disk, boot: this.#boot, keepsSnapshots, mayBeAhead }
+  }
+
+  /** An owner flushes only the replicas whose content it has made the volume's. */
+  *#confirm(job: Job): Procedure<Reply> {
+    if (!this.#header?.mayBeAhead) return DONE
+    const { mayBeAhead: _, ...header } = this.#header
+    this.#header = header
+    return yield* this.#do(job, { type: 'save', header })
   }
 
   /** Takes a snapshot. A replica that cannot, as on a full disk, goes on without it. */

@@ -95,6 +95,8 @@ export interface Peer {
   /** How its last session ended. */
   trouble: 'stale' | 'full' | 'failed' | undefined
   patienceMs: number
+  /** The id of the files that it must set aside before it gets a full copy. */
+  abandoned?: string | undefined
 }
 
 export class OwnerState {

@@ -219,10 +219,10 @@ export class Owner {
 
   /**
    * Erases a removed replica, but only in a session past `hello`. If the node gets a replica again,
-   * the new session ends this one.
+   * the new session ends this one. A replica that may be ahead is left to its node.
    */
   *#erase(session: Session): Procedure {
-    if (session.phase !== 'greeting') {
+    if (session.phase !== 'greeting' && !(session.mayBeAhead && session.phase === 'greeted')) {
       this.#erasing.add(session)
       yield* session.ask({ type: 'erase' })
       this.#erasing.delete(session)

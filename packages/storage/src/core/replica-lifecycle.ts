@@ -29,6 +29,7 @@ export function* maintainReplica(state: OwnerState, peer: Peer): Procedure {
     yield () => state.isRecovered || session.isEnded
     if (!session.isEnded) {
       if (peer.isInLog) replay(state, peer, session)
+      else if (session.mayBeAhead) abandon(state, peer, session)
       else yield* join(state, peer, session)
     }
     if (!session.isEnded) yield* follow(state, peer, session)
@@ -51,19 +52,14 @@ function* greet(state: OwnerState, peer: Peer, session: Session): Procedure {
     type: 'hello',
     epoch: config.epoch,
     sizeBytes,
-    disk: diskToGreet(state.proposed ?? state.record, peer.node),
+    disk: diskToGreet(state.proposed ?? state.record, peer),
     isNew: false,
   })
   if (reply.type !== 'welcome' || session.isEnded) return
   const isKnown = reply.disk === diskOf()
   if (isKnown && peer.trouble === 'failed' && reply.boot === peer.boot) return session.end('failed')
-  if (!isKnown) {
-    // The node has another disk than recorded. Unless a source can fill it, wait for the old one.
-    const hasSource = state
-      .sessions('current')
-      .some((one) => one.round > 0 && state.isRecorded(one))
-    if (!hasSource) return session.end('broken')
-  }
+  // The node has another disk than recorded. Unless a source can fill it, wait for the old one.
+  if (!isKnown && !hasSource(state)) return session.end('broken')
   if (reply.disk !== peer.disk) {
     peer.isInLog = false
     peer.disk = reply.disk
@@ -72,7 +68,17 @@ function* greet(state: OwnerState, peer: Peer, session: Session): Procedure {
   session.disk = reply.disk
   session.boot = reply.boot
   session.keepsSnapshots = reply.keepsSnapshots
+  session.mayBeAhead = reply.mayBeAhead
   session.phase = 'greeted'
+}
+
+const hasSource = (state: OwnerState): boolean =>
+  state.sessions('current').some((one) => one.round > 0 && state.isRecorded(one))
+
+/** A catch-up would overwrite the replica, so the next `hello` has it set aside (ADR 169). */
+function abandon(state: OwnerState, peer: Peer, session: Session): void {
+  if (hasSource(state)) peer.abandoned = session.disk
+  session.end('broken')
 }
 
 function replay(state: OwnerState, peer: Peer, session: Session): void {
@@ -98,6 +104,7 @@ function* join(state: OwnerState, peer: Peer, target: Session): Procedure {
     // The target may hold old data for a lost block, and would serve it as current.
     if (lostBytes > 0) return target.end('damaged')
     target.phase = 'current'
+    peer.abandoned = undefined
     return
   }
 }

@@ -55,6 +55,8 @@ export class Session {
   disk = ''
   boot = ''
   keepsSnapshots = false
+  /** Whether the replica may have writes of which a restored record knows nothing. */
+  mayBeAhead = false
   readonly #host: Host
   readonly #sent = new Map<number, Call>()
   readonly #queued: Call[] = []

@@ -9,11 +9,16 @@ import type { VolumeRecord } from '../../src/core/record.ts'
 import { A, B, ID, MIB, Network } from '../storage-kit.ts'
 
 /** Returns how many replicas the node has after it has seen this record. */
-async function sweep(network: Network, self: NodeId, record: VolumeRecord): Promise<number> {
+async function sweep(
+  network: Network,
+  self: NodeId,
+  record: VolumeRecord,
+  version = 1n,
+): Promise<number> {
   const deps = {
     self,
     logger: { log: () => {} },
-    holders: { leaseState: async () => ({ record }) },
+    holders: { leaseState: async () => ({ record, version }) },
     openVolumes: new Set(),
     definitions: { wasDeleted: async () => false },
     members: { isReached: () => true },
@@ -56,4 +61,14 @@ test('an abandoned replica that was replaced meanwhile is set aside, and not era
   expect(readdirSync(join(network.root, A, 'copies'))).toEqual([
     expect.stringMatching(/[.]set-aside$/),
   ])
+})
+
+test('a replica from before a restore is set aside, although another has replaced it', async () => {
+  await using network = await Network.of([A, B])
+  await network.engine(A).create(ID, { sizeBytes: MIB }, [A, B])
+  await network.stop(A)
+  await (await network.open(B)).moveTo([B])
+  await network.release()
+  await sweep(network, A, await network.engine(B).status(ID), 1n << 32n)
+  expect(network.copiesOn(A)).toEqual([expect.stringMatching(/[.]set-aside$/)])
 })

@@ -9,7 +9,7 @@ const volume = { uid: 'uid', sizeBytes: 1, continuity: 0, copiesMin: 1 }
 const sizes = { blockBytes: 1, chunkBytes: 1, regionBytes: 1, pieceBytes: 1, logBytesMax: 8 }
 const slowMs = 1_000
 const REPLIES: Partial<Record<Request['type'], Reply>> = {
-  hello: { type: 'welcome', disk: 'disk', boot: 'boot', keepsSnapshots: true },
+  hello: { type: 'welcome', disk: 'disk', boot: 'boot', keepsSnapshots: true, mayBeAhead: false },
   marks: { type: 'marked', regions: [] },
 }
 

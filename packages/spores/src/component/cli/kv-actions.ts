@@ -85,8 +85,8 @@ async function readBackup(file: string | undefined): Promise<CommandOptions<'kv.
 }
 
 const OLDER_COPIES =
-  'Projects and VMs may boot from older copies of their disks, without their last writes. ' +
-  'A volume may go on from an older replica, which then overwrites the newer ones.'
+  'Projects and VMs may boot from older copies of their disks, and volumes may go on from older ' +
+  'replicas, without their last writes.'
 
 export async function restoreState(
   command: Command,

@@ -1,5 +1,5 @@
 import { isTestCopy } from '@mycelium/component/core'
-import { generationOfEpoch } from '@mycelium/endophyte'
+import { generationOfEpoch } from '@mycelium/storage/core'
 import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
 import { GATEWAYS_MAX } from '@mycelium/lan/core'
 import { isUnsettled } from '../../core/conversion.ts'
