@@ -1,7 +1,6 @@
 /** Describes the status of projects, as data and as text. */
 import { publicKeyOf } from '@mycelium/identity'
 import { pause, within } from '@mycelium/interface/system'
-import { failureMessage } from '../core/failure-message.ts'
 import {
   conditionOf,
   type Conditions,
@@ -64,7 +63,7 @@ export async function describe(
   const conditions = containers ? conditionsOf(containers) : offered
   const published = runs ? lan.vms.find((one) => one.vm === name) : undefined
   const services =
-    containers?.map((one) => ({ ...one, condition: conditionOf(one) })) ??
+    containers?.map(({ startError: _, ...one }) => ({ ...one, condition: conditionOf(one) })) ??
     Object.entries(offered ?? {}).map(([name, condition]) => ({
       ...{ name, condition },
       ...(watched.has(name) && { restarts: watched.get(name) }),
@@ -296,7 +295,7 @@ function failureNote({ failedDeploys }: Context, { name, stage }: ProjectRecord)
 /** Says what keeps a container from starting, which its logs cannot tell. */
 function startNote({ name, waitsFor, startError, isStopped }: ServiceStatus): string[] {
   if (waitsFor === undefined && startError !== undefined && !isStopped)
-    return [failureMessage(`${name} could not start`, { said: startError })]
+    return [`${name} could not start: ${startError}`]
   if (waitsFor?.problem === undefined) return []
   const { share, problem } = waitsFor
   return [`${name} waits for the share ${share}, and then starts by itself: ${problem}`]

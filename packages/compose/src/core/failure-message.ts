@@ -62,14 +62,18 @@ export function failureMessage(
   what: string,
   { said, remedy }: { said: string; remedy?: string },
 ): string {
-  const cause = said
+  const advice = REMEDIES.find(([pattern]) => pattern.test(said))?.[1] ?? remedy
+  return `${what}: ${tidyCause(said)}${advice === undefined ? '' : `. ${advice}`}`
+}
+
+/** Returns a program's error output as one line of bounded length. */
+export function tidyCause(said: string): string {
+  return said
     .trim()
     .replace(NOISE, '')
     .replace(/\s+/g, ' ')
     .replace(/\.$/, '')
     .slice(-CAUSE_CHARACTERS_MAX)
-  const advice = REMEDIES.find(([pattern]) => pattern.test(said))?.[1] ?? remedy
-  return `${what}: ${cause}${advice === undefined ? '' : `. ${advice}`}`
 }
 
 const STEP = /^ (?:Container|Network|Volume) |^#\d+ |^time="/

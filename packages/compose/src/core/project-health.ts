@@ -30,9 +30,16 @@ export function conditionOf(service: ServiceStatus): Condition {
 
 /** Returns the condition of each service, which is that of its worst container. */
 export function conditionsOf(containers: readonly ServiceStatus[]): Conditions {
+  return worstConditions(containers.map((one) => ({ name: one.name, condition: conditionOf(one) })))
+}
+
+/** Returns the worst of the conditions that are given for each service. */
+export function worstConditions(
+  containers: readonly { readonly name: string; readonly condition: Condition }[],
+): Conditions {
   const worst = new Map<string, Condition>()
   for (const one of containers) {
-    const both = [conditionOf(one), worst.get(one.name)]
+    const both = [one.condition, worst.get(one.name)]
     worst.set(one.name, CONDITIONS.find((known) => both.includes(known)) ?? 'failed')
   }
   return Object.fromEntries(worst)

@@ -1,4 +1,5 @@
 /** Lists and watches the containers of the project. */
+import { tidyCause, withoutSecrets } from '../core/failure-message.ts'
 import { DEFINITION_LABEL, TIES_LABEL } from '../core/guest-model.ts'
 import { checkServices, type ServiceStatus } from '../core/service-status.ts'
 import { type ExistingContainer, staleServices } from '../core/stale-services.ts'
@@ -8,7 +9,7 @@ import { EngineUnreachableError } from '../errors.ts'
 import { type EngineApi, unless } from './engine-api.ts'
 import { failing, findImage } from './images.ts'
 import { listNetworks } from './networks.ts'
-import { readRoster } from './notes.ts'
+import { readAppliedModel, readRoster } from './notes.ts'
 import { withAwaitedShares } from './shares.ts'
 
 export interface ContainerMount {
@@ -89,6 +90,9 @@ export async function listServices(api: EngineApi): Promise<ServiceStatus[]> {
   return await servicesOf(api, await listContainers(api))
 }
 
+const startErrorOf = ({ State }: Container): string =>
+  State.Status === 'running' ? '' : State.Error
+
 /** Returns the status of each container, in the same order. */
 export async function servicesOf(
   api: EngineApi,
@@ -96,15 +100,12 @@ export async function servicesOf(
 ): Promise<ServiceStatus[]> {
   const isAllRunning = containers.every(({ State }) => State.Status === 'running')
   const roster = isAllRunning ? { services: {}, stopped: [] } : await readRoster(api)
+  // The engine's error can quote a command, with the variables in it.
+  const applied = containers.some(startErrorOf) ? await readAppliedModel(api) : undefined
+  const secrets = Object.values(applied?.environment ?? {})
   const services = containers.map((container): ServiceStatus => {
-    const {
-      Status: state,
-      Health,
-      ExitCode,
-      StartedAt,
-      OOMKilled,
-      Error: startError,
-    } = container.State
+    const { Status: state, Health, ExitCode, StartedAt, OOMKilled } = container.State
+    const startError = tidyCause(withoutSecrets(startErrorOf(container), secrets))
     const { Memory } = container.HostConfig
     const name = serviceOf(container)
     return {
@@ -114,7 +115,7 @@ export async function servicesOf(
       state,
       ...(state === 'running' && Health && { health: Health.Status }),
       ...(state === 'exited' && { exitCode: ExitCode }),
-      ...(state !== 'running' && startError && { startError }),
+      ...(startError && { startError }),
       isStopped: state !== 'running' && roster.stopped.includes(name),
       startedAt: StartedAt,
       ...(OOMKilled && { isOutOfMemory: true }),

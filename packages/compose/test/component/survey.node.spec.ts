@@ -61,10 +61,12 @@ it('reports the standbys that are in sync', async () => {
 })
 
 it('ps says why the engine could not start a service', async () => {
-  const kit = await start()
-  const cause = 'Bind for 0.0.0.0:80 failed: port is already allocated'
-  kit.engine.change('db', { Status: 'exited', ExitCode: 255, Error: cause })
-  expect((await kit.view()).notes).toContainEqual(saying(`db could not start: ${cause}`))
+  const kit = await deployed({ ...SHOP, environment: { PASSWORD: 'swordfish' } })
+  const said = 'executable file `db --password swordfish` not found'
+  kit.engine.change('db', { Status: 'exited', ExitCode: 127, Error: said })
+  const view = await kit.view()
+  expect(view.notes).toContain('db could not start: executable file `db --password ***` not found')
+  expect(JSON.stringify(view)).not.toContain('swordfish')
 })
 
 it('a disk is a risk at 80 % and a failure when it is full, also in the history', async () => {

@@ -73,15 +73,16 @@ clear_stale_task() {
 await_engine() { until [ -S /run/docker.sock ] && ask GET /_ping > /dev/null; do sleep 1; done; }
 
 # Restarts the engine once it has removed the stale endpoints of an interrupted container start.
-# It has reserved their published ports before, and frees those only for an endpoint that a sandbox
-# lists. So it would refuse the container for good (Moby 26.1: `restorePortAllocations` and
-# `cleanupLocalEndpoints` in `libnetwork`). Running containers are not affected.
+# By then it has reserved their published ports, and it frees those only for an endpoint that a
+# sandbox lists. So it would refuse the container for good (Moby 26.1: `restorePortAllocations` and
+# `cleanupLocalEndpoints` in `libnetwork`). The other containers keep running.
 free_stale_ports() {
   await_engine
   echo 'the engine is restarted, because it may hold the ports of an interrupted start'
-  pid=$(cat /run/dockerd.pid)
-  [ -e /run/stopping ] || kill "$pid"
-  while [ -e "/proc/$pid" ]; do sleep 0.2; done
+  if pid=$(cat /run/dockerd.pid) && kill "$pid"; then
+    while [ -e "/proc/$pid" ]; do sleep 0.2; done
+    await_engine
+  fi
   rmdir /run/stale-ports
 }
 
@@ -90,7 +91,10 @@ watch_log() {
   while IFS= read -r line; do
     case $line in
       *' level=info msg="Removing stale endpoint '*)
-        mkdir /run/stale-ports 2> /dev/null && { free_stale_ports & } ;;
+        # An endpoint that cannot be removed is logged at each start, and causes only one restart.
+        id=${line##*(}
+        mkdir "/run/endpoint-${id%%)*}" 2> /dev/null && mkdir /run/stale-ports 2> /dev/null &&
+          { free_stale_ports & } ;;
       *' level=info '*) continue ;;
       *'create task for container'*': already exists'*)
         id=${line%%': already exists'*}
@@ -116,6 +120,7 @@ start_engine() {
 # The engine ends the containers, each with its own signal and timeout. Stopped one by one, they
 # would count as stopped by their owner.
 stop_engine() {
+  for _ in $(seq 60); do [ -e /run/stale-ports ] && sleep 1 || break; done
   touch /run/stopping
   keep_containers false
   for _ in $(seq 20); do
@@ -139,7 +144,7 @@ forget_containers_of_other_disk() {
 
 start_project() {
   await_engine
-  while [ -e /run/stale-ports ]; do sleep 1 && await_engine; done
+  while [ -e /run/stale-ports ]; do sleep 1; done
   say 'engine has started'
   ask GET /images/mycelium-tools/json > /dev/null ||
     ask POST /images/load /usr/share/mycelium/tools.tar > /run/log

@@ -1,4 +1,5 @@
 import { PROCESS_TABLE_PREFIX } from '@mycelium/processes/component'
+import { worstConditions } from '../../core/project-health.ts'
 import { noteOf, stateWith } from '../../core/troubles.ts'
 import type { Call } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
@@ -26,8 +27,7 @@ export async function list(
     const { view, shortages } = withUsage
       ? await addUsage(context, record, plain, { signal })
       : { view: plain, shortages: undefined }
-    const listed = view.services.map(({ name, condition }) => [name, condition] as const)
-    const conditions = listed.length > 0 ? Object.fromEntries(listed) : undefined
+    const conditions = view.services.length > 0 ? worstConditions(view.services) : undefined
     const fresh = { conditions, ...(shortages && { shortages }) }
     const found = await findTroubles(context, { record, vm: view.vm, lan, fresh }, { signal })
     // The view already shows the services, as the engine has just listed them.
