@@ -1,6 +1,5 @@
 import type { NodeId } from '@mycelium/interface'
 import { COPIES_MAX } from '../constants.ts'
-import type { Peer } from './owner-state.ts'
 import { copyOn, type CopyRecord, isInSync, type VolumeRecord } from './record.ts'
 
 /** This prefix and a disk's id fill a word of a message. Older releases see an unknown disk. */
@@ -32,10 +31,12 @@ export function acceptLoss(record: VolumeRecord, node: NodeId): VolumeRecord {
 export const abandonedIn = (disk: string): string | undefined =>
   disk.startsWith(ABANDONED) ? disk.slice(ABANDONED.length) : undefined
 
-/** Returns the `disk` with which an owner greets the replica on a node. */
-export function diskToGreet(record: VolumeRecord, peer: Pick<Peer, 'node' | 'abandoned'>): string {
-  const { node } = peer
-  if (peer.abandoned !== undefined) return ABANDONED + peer.abandoned
+/**
+ * Returns the `disk` with which an owner greets the replica on a node.
+ * @param ahead - the id of files there that must be set aside, whatever the record says
+ */
+export function diskToGreet(record: VolumeRecord, node: NodeId, ahead?: string): string {
+  if (ahead !== undefined) return ABANDONED + ahead
   const abandoned = record.abandoned?.findLast((one) => one.node === node)
   return copyOn(record, node)?.disk || (abandoned ? ABANDONED + abandoned.disk : '')
 }

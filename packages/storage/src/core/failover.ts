@@ -13,7 +13,7 @@ export function* takeOver(state: OwnerState, isReady: () => boolean): Procedure 
   const isStranded = (): boolean =>
     state.proposed === undefined &&
     state.sessions('greeted', 'current').length === 0 &&
-    state.sessions('joining').some((one) => state.isRecorded(one))
+    state.sessions('ahead', 'joining').some((one) => state.isRecorded(one))
   for (;;) {
     yield* recover(state)
     yield () => isReady() || isStranded()

@@ -222,7 +222,7 @@ export class Owner {
    * the new session ends this one. A replica that may be ahead is left to its node.
    */
   *#erase(session: Session): Procedure {
-    if (session.phase !== 'greeting' && !(session.mayBeAhead && session.phase === 'greeted')) {
+    if (session.phase !== 'greeting' && !(session.mayBeAhead && session.round === 0)) {
       this.#erasing.add(session)
       yield* session.ask({ type: 'erase' })
       this.#erasing.delete(session)

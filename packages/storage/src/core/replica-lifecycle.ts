@@ -29,7 +29,7 @@ export function* maintainReplica(state: OwnerState, peer: Peer): Procedure {
     yield () => state.isRecovered || session.isEnded
     if (!session.isEnded) {
       if (peer.isInLog) replay(state, peer, session)
-      else if (session.mayBeAhead) abandon(state, peer, session)
+      else if (session.mayBeAhead) yield* abandon(state, peer, session)
       else yield* join(state, peer, session)
     }
     if (!session.isEnded) yield* follow(state, peer, session)
@@ -48,11 +48,13 @@ export function* maintainReplica(state: OwnerState, peer: Peer): Procedure {
 function* greet(state: OwnerState, peer: Peer, session: Session): Procedure {
   const diskOf = (): string => copyOn(state.proposed ?? state.record, peer.node)?.disk ?? ''
   const { sizeBytes, config } = state
+  // The last replica that can be used must keep its files.
+  const abandoned = hasSource(state) ? peer.abandoned : undefined
   const reply = yield* session.ask({
     type: 'hello',
     epoch: config.epoch,
     sizeBytes,
-    disk: diskToGreet(state.proposed ?? state.record, peer),
+    disk: diskToGreet(state.proposed ?? state.record, peer.node, abandoned),
     isNew: false,
   })
   if (reply.type !== 'welcome' || session.isEnded) return
@@ -76,8 +78,10 @@ const hasSource = (state: OwnerState): boolean =>
   state.sessions('current').some((one) => one.round > 0 && state.isRecorded(one))
 
 /** A catch-up would overwrite the replica, so the next `hello` has it set aside (ADR 169). */
-function abandon(state: OwnerState, peer: Peer, session: Session): void {
-  if (hasSource(state)) peer.abandoned = session.disk
+function* abandon(state: OwnerState, peer: Peer, session: Session): Procedure {
+  session.phase = 'ahead'
+  yield () => session.isEnded || hasSource(state)
+  peer.abandoned = session.disk
   session.end('broken')
 }
 
@@ -104,7 +108,6 @@ function* join(state: OwnerState, peer: Peer, target: Session): Procedure {
     // The target may hold old data for a lost block, and would serve it as current.
     if (lostBytes > 0) return target.end('damaged')
     target.phase = 'current'
-    peer.abandoned = undefined
     return
   }
 }
@@ -113,6 +116,7 @@ function* join(state: OwnerState, peer: Peer, target: Session): Procedure {
  * Flushes a replica for each round, one flush at a time. Requests made meanwhile share the next.
  */
 function* follow(state: OwnerState, peer: Peer, session: Session): Procedure {
+  peer.abandoned = undefined
   for (;;) {
     const [round, sequence, since] = [state.round, state.log.last, state.now]
     yield* session.ask({ type: 'flush' })

@@ -45,9 +45,9 @@ export class Session {
   readonly node: NodeId
   /**
    * From `joining` on, the replica is sent every change. Once `current`, it has or was sent all
-   * data, so its later replies are up to date.
+   * data, so its later replies are up to date. One that is `ahead` waits to be set aside.
    */
-  phase: 'greeting' | 'greeted' | 'joining' | 'current' | 'ended' = 'greeting'
+  phase: 'greeting' | 'greeted' | 'ahead' | 'joining' | 'current' | 'ended' = 'greeting'
   /** Why the session ended. */
   fault: Fault | undefined
   /** The last flush round that it completed while `current`, or 0 for none. */

@@ -65,3 +65,36 @@ test.for([0, 10 * slowMs])(
     expect(waitedMs).toBeLessThanOrEqual(1.1 * slowMs)
   },
 )
+
+test('after a restore, a late replica is used and not set aside if the first one dies', () => {
+  const copies = [self, away].map((node) => ({ ...copy, node, state: 'in-sync' as const }))
+  const record = { ...volume, copies }
+  const owner = new Owner({ ...sizes, self, epoch: 1n, record, slowMs, away: [away] }, 0)
+  const welcome = { ...REPLIES.hello, mayBeAhead: true } as Reply
+  const nodes = new Map<number, NodeId>()
+  const inputs: OwnerInput[] = [{ type: 'begin', id: 1, operation: { type: 'open' } }]
+  const late: OwnerInput[] = []
+  const greetings = new Set<string>()
+  let [isDead, isOpen] = [false, false]
+  for (let now = 0; !isOpen && now < 20 * slowMs;) {
+    const input = inputs.shift() ?? { type: 'tick' }
+    if (input.type === 'tick') now = owner.nextDeadline()
+    for (const effect of owner.step(input, now)) {
+      if (effect.type === 'connect') nodes.set(effect.session, effect.node)
+      if (effect.type === 'record') inputs.push({ type: 'recorded' })
+      if (effect.type === 'answer') isOpen = true
+      if (effect.type !== 'send') continue
+      const { session, id, request } = effect
+      if (request.type === 'hello') greetings.add(request.disk)
+      const reply = request.type === 'hello' ? welcome : (REPLIES[request.type] ?? DONE)
+      const answer = { type: 'reply', session, id, reply } as const
+      if (nodes.get(session) === away) (isDead ? inputs : late).push(answer)
+      else if (!isDead && request.type !== 'flush') inputs.push(answer)
+      else {
+        isDead = true
+        inputs.push(...late.splice(0), { type: 'lost', session })
+      }
+    }
+  }
+  expect({ isOpen, greetings }).toEqual({ isOpen: true, greetings: new Set(['disk']) })
+})

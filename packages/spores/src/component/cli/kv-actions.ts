@@ -86,7 +86,7 @@ async function readBackup(file: string | undefined): Promise<CommandOptions<'kv.
 
 const OLDER_COPIES =
   'Projects and VMs may boot from older copies of their disks, and volumes may go on from older ' +
-  'replicas, without their last writes.'
+  'replicas, without their last writes. An older replica can overwrite a newer one that is up.'
 
 export async function restoreState(
   command: Command,
