@@ -120,6 +120,7 @@ test('the replicas of a replaced member move before it is removed', LONG, async 
   const newcomer = await members.start(3, list)
   await members.stop(0)
   const { cluster, storage } = await members.start(0, list)
+  await cluster.ready()
   const open = await storage.open('open', { create: { ...create, replicas: 1 }, ttlMs: 60_000 })
   await open.moveTo([members.at(2).cluster.self])
   await open.write(0, BLOCK, { fua: true })
