@@ -70,7 +70,7 @@ function* greet(state: OwnerState, peer: Peer, session: Session): Procedure {
   session.disk = reply.disk
   session.boot = reply.boot
   session.keepsSnapshots = reply.keepsSnapshots
-  session.mayBeAhead = reply.mayBeAhead
+  session.mayBeAhead = reply.mayBeAhead === true
   session.phase = 'greeted'
 }
 
