@@ -63,6 +63,9 @@ TEST("chunk pool: gives back what was not needed for a while, and only that") {
   CHECK_EQ(pool->idle_bytes(), 2 * kMiB);
   pool->Trim();
   CHECK_EQ(pool->idle_bytes(), 0U);
+  pool->Take(kMiB).reset();
+  pool->Clear();
+  CHECK_EQ(pool->idle_bytes(), 0U);
 }
 
 TEST("chunk pool: a buffer outlives all who know the pool") {

@@ -60,6 +60,22 @@ TEST("page staging: gives memory back some time after a peak, not at once") {
   }
 }
 
+TEST("page staging: shrinks at once when it is told to, and keeps what is staged") {
+  PageStaging staging(8192);
+  const auto stage = [&](size_t count) {
+    for (size_t page = 0; page < count; ++page) Put(staging, page, static_cast<uint8_t>(page));
+  };
+  stage(8000);
+  staging.Clear();
+  stage(1500);
+  staging.Shrink();
+  CHECK_EQ(staging.memory_bytes(), 2048 * kPageBytes);
+  CHECK_EQ(*staging.Data(staging.SlotOf(1499)), static_cast<uint8_t>(1499));
+  staging.Clear();
+  staging.Shrink();
+  CHECK_EQ(staging.memory_bytes(), 1024 * kPageBytes);
+}
+
 TEST("anonymous memory: gives long ranges back, and leaves short ones") {
   AnonymousMemory memory(size_t{1} << 20);
   std::memset(memory.data(), 1, memory.bytes());

@@ -90,7 +90,7 @@ TEST("source: a page without a copy goes whole, and then as a difference") {
   CHECK_EQ(bench.source.copied_pages(), kPages / 4);
 }
 
-TEST("source: only a quiet one drops copies, and keeps those of the pages that it still writes") {
+TEST("source: only a quiet one drops copies, and keeps those that still save bytes") {
   Bench bench({.pages = 50, .part = 1}, false);
   Generator generator(harness::Seed("quiet"));
   for (size_t page = 0; page < kPages; ++page) generator.Fill(bench.Write(page), kPageBytes);
@@ -111,6 +111,10 @@ TEST("source: only a quiet one drops copies, and keeps those of the pages that i
   touch(0, 60);
   CHECK_EQ(copies_after_trim(), 60U);
   touch(100, 10);
+  touch(100, 10);
+  // A page that is replaced as a whole gains nothing from its copy.
+  for (size_t page = 0; page < 20; ++page) generator.Fill(bench.Write(page), kPageBytes);
+  touch(0, 0);
   CHECK_EQ(copies_after_trim(), 10U);
   CHECK_EQ(touch(100, 10).words, 10U);
   CHECK_EQ(touch(0, 10).raw, 10U);

@@ -58,9 +58,18 @@ void ChunkPool::GiveBack(uint8_t* bytes, size_t capacity) noexcept {
 
 void ChunkPool::Trim() {
   const std::lock_guard lock(mutex_);
-  FreeIdle(idle_.size() - std::min(least_idle_, idle_.size()));
+  Release(std::min(least_idle_, idle_.size()));
+}
+
+void ChunkPool::Clear() {
+  const std::lock_guard lock(mutex_);
+  Release(idle_.size());
+}
+
+void ChunkPool::Release(size_t count) {
+  FreeIdle(idle_.size() - count);
   // glibc keeps freed memory in each thread's arena: tens of MiB after a burst.
-  if (least_idle_ > 0) malloc_trim(0);
+  if (count > 0) malloc_trim(0);
   least_idle_ = idle_.size();
 }
 

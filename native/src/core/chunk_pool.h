@@ -37,12 +37,15 @@ class ChunkPool : public std::enable_shared_from_this<ChunkPool> {
   ChunkBuffer Take(size_t capacity);
   // Frees the buffers that have been idle since the last call.
   void Trim();
+  // Frees all idle buffers.
+  void Clear();
   size_t idle_bytes() const;
 
  private:
   friend struct ChunkDeleter;
   void GiveBack(uint8_t* bytes, size_t capacity) noexcept;
   void FreeIdle(size_t keep);
+  void Release(size_t count);
 
   mutable std::mutex mutex_;
   std::vector<uint8_t*> idle_;  // buffers of `capacity_` bytes each

@@ -79,13 +79,20 @@ void PageStaging::Clear() {
   staged_.ClearAll();
   // Keep room for the recent peak, and as much again up to one segment. The next capture, which
   // pauses the guest, then need not allocate even if it is a little larger.
-  const size_t room = recent_peak_ + std::min(recent_peak_, segment_pages_);
-  const size_t keep = room / segment_pages_ + 1;
-  if (segments_.size() > keep) {
-    segments_.resize(keep);
-    free_.shrink_to_fit();
-    free_.reserve(segments_.size() * segment_pages_);
-  }
+  KeepRoomFor(recent_peak_ + std::min(recent_peak_, segment_pages_));
+}
+
+void PageStaging::Shrink() {
+  recent_peak_ = 0;
+  KeepRoomFor(used_);
+}
+
+void PageStaging::KeepRoomFor(size_t slots) {
+  const size_t keep = slots / segment_pages_ + 1;
+  if (segments_.size() <= keep) return;
+  segments_.resize(keep);
+  free_.shrink_to_fit();
+  free_.reserve(segments_.size() * segment_pages_);
 }
 
 }  // namespace mycelium

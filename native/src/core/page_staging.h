@@ -40,11 +40,14 @@ class PageStaging {
   void Assign(size_t page, Slot slot);
   // Unstages all pages.
   void Clear();
+  // Frees the room that is kept for a past peak. Staged pages stay.
+  void Shrink();
   // The memory allocated for page contents.
   size_t memory_bytes() const { return segments_.size() * segment_pages_ * kPageBytes; }
 
  private:
   Slot* Slots() const;
+  void KeepRoomFor(size_t slots);
 
   PageBitmap staged_;
   size_t count_ = 0;

@@ -31,6 +31,7 @@ Source::Source(std::shared_ptr<Memory> memory, std::shared_ptr<DirtyTracker> tra
       bound_(copies),
       copies_(memory_->pages()),
       recent_(memory_->pages()),
+      useful_(memory_->pages()),
       staging_(memory_->pages()),
       found_(memory_->pages()),
       logged_(memory_->pages()),
@@ -243,10 +244,12 @@ bool Source::EncodePage(size_t page, ChunkWriter& writer) {
     writer.AddComplete(page, content);
   } else if (writer.AddChanged(page, content, was_zero ? kZeroPage : copy, body) ==
              RecordKind::kZero) {
+    useful_.Set(page);
     return false;
   }
   SetHash(page, HashNonZeroPage(content, page));
   if (copy != nullptr && body != nullptr) {
+    useful_.Set(page);
     ApplyDifference(body, copy);
     return true;
   }
@@ -274,19 +277,25 @@ Encoding Source::Encode(const EncodeOptions& options) {
 
 std::unique_ptr<PageCache> Source::Trim() {
   pool_->Trim();
-  const PageBitmap recent = std::exchange(recent_, PageBitmap(pages()));
-  const size_t count = recent.Count();
+  const size_t written = std::exchange(recent_, PageBitmap(pages())).Count();
+  const PageBitmap useful = std::exchange(useful_, PageBitmap(pages()));
+  if (written >= kMovedBounds * bound_.pages) return nullptr;
+  const size_t count = useful.Count();
   // Moving the copies must free a quarter of them, or half if there are many to move.
   const size_t quarters_kept = count < bound_.pages ? 3 : 2;
-  if (count >= kMovedBounds * bound_.pages) return nullptr;
   if (4 * count >= quarters_kept * copies_.count()) return nullptr;
   auto other = std::make_unique<PageCache>(pages());
-  recent.ForEach([&](size_t page) {
+  useful.ForEach([&](size_t page) {
     const uint8_t* const copy = copies_.Find(page);
     if (copy != nullptr) std::memcpy(other->Admit(page, count), copy, kPageBytes);
   });
   std::swap(copies_, *other);
   return other;
+}
+
+void Source::FreeBuffers() {
+  staging_.Shrink();
+  pool_->Clear();
 }
 
 void Source::HoldPage(size_t page, const uint8_t* content) {

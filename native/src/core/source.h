@@ -97,9 +97,12 @@ class Source {
   // starts after this call. Throws NotSeededError, std::out_of_range, std::bad_alloc.
   ShadowEncoding EncodeShadow(PageBitmap pages, const EncodeOptions& options);
   // Frees the chunk buffers that were not needed since the last call. If few pages were encoded
-  // since then, compared with the copies, only those keep theirs. Returns the old copies, or null,
-  // because freeing them can take long. Throws SystemFailure or std::bad_alloc, and loses nothing.
+  // since then, only the copies that have saved bytes in that time are kept. Returns the old
+  // copies, or null, because freeing them can take long. Throws SystemFailure or std::bad_alloc,
+  // and loses nothing.
   std::unique_ptr<PageCache> Trim();
+  // Frees the staging area and the chunk buffers that are kept for the next large checkpoint.
+  void FreeBuffers();
 
   uint64_t root() const { return root_; }
   size_t pages() const { return memory_->pages(); }
@@ -141,6 +144,7 @@ class Source {
   CopyBound bound_;
   PageCache copies_;
   PageBitmap recent_;  // encoded since the last Trim
+  PageBitmap useful_;  // of those, the ones whose copy has saved bytes
   std::optional<PageStaging> held_;
   bool holds_next_ = false;  // `held_` belongs to the next Encode, not the last
   PageStaging staging_;

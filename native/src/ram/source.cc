@@ -200,6 +200,16 @@ Napi::Value SourceObject::Trim(const Napi::CallbackInfo& info) {
       });
 }
 
+Napi::Value SourceObject::FreeBuffers(const Napi::CallbackInfo& info) {
+  return Run(
+      info.Env(),
+      [](Source& core) {
+        core.FreeBuffers();
+        return true;
+      },
+      [](Napi::Env env, bool) { return env.Undefined(); });
+}
+
 Napi::Value SourceObject::ShadowHashes(const Napi::CallbackInfo& info) {
   return HashesToJs(info.Env(), RequireIdle(info.Env()).hashes());
 }
@@ -229,6 +239,7 @@ void InitSource(Napi::Env env, Napi::Object exports) {
           SourceObject::InstanceMethod<&SourceObject::Hold>("hold"),
           SourceObject::InstanceMethod<&SourceObject::EncodeShadow>("encodeShadow"),
           SourceObject::InstanceMethod<&SourceObject::Trim>("trim"),
+          SourceObject::InstanceMethod<&SourceObject::FreeBuffers>("freeBuffers"),
           SourceObject::InstanceMethod<&SourceObject::ShadowHashes>("shadowHashes"),
           SourceObject::InstanceMethod<&SourceObject::ShadowPages>("shadowPages"),
           SourceObject::InstanceMethod<&SourceObject::Close>("close"),

@@ -42,6 +42,7 @@ class SourceObject : public Napi::ObjectWrap<SourceObject> {
   Napi::Value Hold(const Napi::CallbackInfo& info);
   Napi::Value EncodeShadow(const Napi::CallbackInfo& info);
   Napi::Value Trim(const Napi::CallbackInfo& info);
+  Napi::Value FreeBuffers(const Napi::CallbackInfo& info);
   Napi::Value ShadowHashes(const Napi::CallbackInfo& info);
   Napi::Value ShadowPages(const Napi::CallbackInfo& info);
   void Close(const Napi::CallbackInfo& info);

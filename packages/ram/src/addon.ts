@@ -197,10 +197,12 @@ export interface NativeSource {
    */
   hold(pages: Uint8Array): Promise<void>
   /**
-   * Frees the chunk buffers that were not needed since the last call. If less than 32 MiB of pages
-   * were encoded since then, it also drops the copies of all others.
+   * Frees the chunk buffers that were not needed since the last call. If few pages were encoded
+   * since then, it also drops the copies that have saved nothing in that time.
    */
   trim(): Promise<void>
+  /** Frees the staging area and the chunk buffers that are kept for the next large checkpoint. */
+  freeBuffers(): Promise<void>
   /**
    * Encodes full pages (no deltas) from `pages` until one chunk is full. A page that is newer than
    * the shadow is reported as `changed` by the time the next capture is encoded. Resolves to the

@@ -194,6 +194,11 @@ export class PageSource {
     await this.#guarded(({ source }) => source.trim()).catch(() => {})
   }
 
+  /** Frees the room that is kept for the next large checkpoint. It never rejects. */
+  async freeBuffers(): Promise<void> {
+    await this.#guarded(({ source }) => source.freeBuffers()).catch(() => {})
+  }
+
   /** Pins `pages` and all changed pages at the content of the next checkpoint. */
   hold(pages: Uint8Array): Promise<void> {
     return this.#guarded(({ source }) => {

@@ -1,4 +1,4 @@
-import type { AbortOptions, BulkChannel, MonotonicMs, NodeId } from '@mycelium/interface'
+import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
 import { ABORT_OPTIONS, checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { errorOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
@@ -12,7 +12,6 @@ import {
   FILL_FACTOR_MAX,
   JOIN_PAGES_MAX,
   PAGE_BYTES,
-  TRIM_INTERVAL_MS,
 } from './constants.ts'
 import type { EpochName, Version } from './core/epoch.ts'
 import { PrimaryCore } from './core/primary.ts'
@@ -39,6 +38,7 @@ import type {
   TrackerInfo,
 } from './primary-types.ts'
 import { warnIfClosed } from './region.ts'
+import { SourceTrimmer } from './source-trimmer.ts'
 import type { StandbyBase } from './standby-types.ts'
 import { decodeMessage, type RamMessage } from './wire.ts'
 
@@ -49,6 +49,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   readonly #addon: RamAddon
   readonly #core: PrimaryCore
   readonly #source: PageSource
+  readonly #trimmer: SourceTrimmer
   readonly #writer: EpochWriter
   readonly #regionHash: bigint
   /** The channel of each standby. Work is tied to a channel, since a standby may reconnect. */
@@ -65,7 +66,6 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
   #epochs = 0
   #lastAcknowledged: EpochName | undefined
   #lastEpochBytes = 0
-  #trimAt: MonotonicMs
 
   constructor(deps: RamPrimaryDeps, init: RamPrimaryInit) {
     super()
@@ -73,8 +73,8 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     const config = resolvePrimaryInit(init)
     this.#config = config
     this.#addon = loadAddon()
-    this.#trimAt = deps.clock.now() + TRIM_INTERVAL_MS
     this.#source = new PageSource(this.#addon, deps.region, config)
+    this.#trimmer = new SourceTrimmer(deps.clock, this.#source)
     const { bytes } = deps.region
     this.#core = new PrimaryCore({
       regionBytes: bytes,
@@ -113,6 +113,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
 
   async stop(): Promise<void> {
     this.#isStopped = true
+    this.#trimmer.cancel()
     this.#settlers?.reject(new RamClosedError('the primary is stopped'))
     const channels = [...this.#channels.keys()]
     await Promise.all(channels.map((id) => this.detach(id)))
@@ -223,6 +224,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     warnIfClosed(this.#deps.region, 'a primary')
     if (this.#isCapturing) throw new OrderError('another checkpoint is being captured')
     this.#isCapturing = true
+    this.#trimmer.cancel()
     try {
       await this.#step({ type: 'begun' })
     } catch (error) {
@@ -268,6 +270,7 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     // Validate before the shadow is updated, or a failed seal would lose the captured pages.
     const attachments = attachmentsOf(attachment)
     const { chunks: encoded, changed, dirtyPages, root } = await this.#source.encode()
+    this.#trimmer.sealed(dirtyPages)
     const name: EpochName = { fencing: this.#config.fencing, counter: ++this.#counter }
     const version: Version = { name, root }
     const chunks = await this.#writer.chunks(encoded, name)
@@ -424,11 +427,8 @@ export class PrimaryReplicator extends TypedTarget<RamPrimaryEvents> implements 
     this.#settlers?.resolve(acknowledgement)
     this.#settlers = undefined
     this.emit('acknowledged', acknowledgement)
-    // The next checkpoint is now as far away as it can be.
-    const now = this.#deps.clock.now()
-    if (now < this.#trimAt) return
-    this.#trimAt = now + TRIM_INTERVAL_MS
-    void this.#source.trim()
+    // A listener may have stopped the primary.
+    if (!this.#isStopped) this.#trimmer.acknowledged()
   }
 
   /** Drops a standby and aborts its channel, unless it is already detached and perhaps flushing. */

@@ -67,7 +67,7 @@ it.each([
   expect(raw).toBeLessThanOrEqual(most)
 })
 
-it('after a quiet minute, only the pages that were written in it have copies', async () => {
+it('after a quiet minute, only the pages that were sent as deltas in it have copies', async () => {
   const clock = createVirtualClock()
   using region = createRegion({ bytes: PAGES * PAGE })
   region.buffer.fill(1)
@@ -82,7 +82,6 @@ it('after a quiet minute, only the pages that were written in it have copies', a
     ).acknowledged
     return primary.stats().pages.raw - before
   }
-  await clock.advance(60_000)
   await round(PAGES)
   await clock.advance(60_000)
   expect(await round(PAGES)).toBe(0)
