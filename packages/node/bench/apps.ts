@@ -19,6 +19,7 @@ const WAIT_MS = benchNumber('SECONDS', 300) * 1_000
 const NAMES = benchKinds(Object.keys(STACKS) as StackName[], 'STACKS')
 /** Converts kB/s to GB a day. */
 const DAILY = 86_400 / 1e6
+const HOST_MEMORY = 'anonymous memory of the active host process'
 
 /** Returns the unit and the samples of each cost. The traffic of the daemons is subtracted. */
 function costsOf(use: IdleUse, empty: IdleUse): Map<string, readonly [string, readonly number[]]> {
@@ -30,7 +31,7 @@ function costsOf(use: IdleUse, empty: IdleUse): Map<string, readonly [string, re
     costs.set(`disk writes, ${role}`, ['GB/day', written[role].map((rate) => rate * DAILY)])
   }
   return costs
-    .set('anonymous memory of the active host process', ['MiB', [bytes.active.anonymous / MIB]])
+    .set(HOST_MEMORY, ['MiB', [bytes.active.anonymous / MIB]])
     .set('traffic', ['kB/s', traffic.map((rate) => rate - median(empty.traffic))])
     .set('CPU time of the host processes', ['ms/s', processor.host])
     .set('CPU time of QEMU', ['ms/s', processor.qemu])
@@ -50,13 +51,17 @@ async function measure(lan: DrillLan, { folder }: LanFiles): Promise<object[]> {
   await FileServer.deploy({ lan, folder, name: 'nginx', survive: 'memory' })
   const nginx = await measureAndRemove('nginx')
   const figures: object[] = []
+  const hostMebibytes: number[] = []
   for (const name of NAMES) {
     await deployStack(at, name, folder)
     console.error(`${name}: ${await useStack(lan, name)}`)
-    for (const [what, [unit, samples]] of await measureAndRemove(name))
+    const costs = await measureAndRemove(name)
+    for (const [what, [unit, samples]] of costs)
       figures.push(figure(`${name}: ${what}`, unit, samples, 'nginx', nginx.get(what)![1]))
+    hostMebibytes.push(...costs.get(HOST_MEMORY)![1])
   }
-  return figures
+  const [worst, least] = [[Math.max(...hostMebibytes)], nginx.get(HOST_MEMORY)![1]]
+  return [...figures, figure(`worst stack: ${HOST_MEMORY}`, 'MiB', worst, 'nginx', least)]
 }
 
 export async function bench(): Promise<readonly object[]> {
