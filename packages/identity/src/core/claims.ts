@@ -5,6 +5,7 @@ import { FOUNDATION_FACTS_MAX, FOUNDATION_FRAME_BYTES, RENEWAL_GRACE_S } from '.
 import { isAdmitted, scoreOf as scoreOfFactors } from './authentication.ts'
 import { decodeCertificate, isRenewableEarly } from './certificate.ts'
 import { decodeEnvelope, signedBytes } from './envelope.ts'
+import { foundationsFor } from './foundations.ts'
 import type { HandshakeDeps, HandshakeInit, OwnMembership, ProvenPeer } from './handshake.ts'
 import type { Claim, Foundations, HandshakeMode } from './messages.ts'
 import { nodeIdOf } from './ids.ts'
@@ -12,11 +13,27 @@ import type { Certificate, RefusalReason, UnixSeconds } from './model.ts'
 import { claimBody, keyChainHash } from './transcript.ts'
 import type { HandshakeRole } from './transcript.ts'
 
-/** Packs the facts that support this node's certificate into as few messages as possible. */
+/** Returns the messages with the facts that support this node's certificate. */
 export function makeFoundations(membership: OwnMembership): readonly Foundations[] {
+  return packFacts(membership.foundations())
+}
+
+/**
+ * Returns the messages that prove to a peer that it is revoked. Its claim must have been refused
+ * for that reason.
+ */
+export function proveRevocation({ state }: OwnMembership, claim: Claim): readonly Foundations[] {
+  const fact = state.revocationOf?.(decodeCertificate(decodeEnvelope(claim.certificate).body))
+  if (fact === undefined) return []
+  const needed = foundationsFor(fact, state.foundations)
+  return packFacts([...needed.slice(0, FOUNDATION_FACTS_MAX - 1), fact])
+}
+
+/** Packs facts into as few messages as possible. */
+function packFacts(all: readonly Uint8Array[]): readonly Foundations[] {
   const messages: Uint8Array[][] = []
   let room = 0
-  for (const fact of membership.foundations()) {
+  for (const fact of all) {
     room -= fact.byteLength + 4
     if (room < 0) {
       messages.push([])

@@ -18,8 +18,9 @@ interface IsolationRotation {
 
 /** The combined effect of the facts that count. Each is applied once, in any order. */
 export class FactView {
-  readonly revokedSerials: Set<string> = new Set()
-  readonly revokedNodes: Set<string> = new Set()
+  /** Each has the envelope of a fact that revokes it. */
+  readonly revokedSerials: Map<string, Uint8Array> = new Map()
+  readonly revokedNodes: Map<string, Uint8Array> = new Map()
   readonly compromisedNodes: Set<string> = new Set()
   readonly spentTokens: Set<string> = new Set()
   readonly rotations: SignedRotation[] = []
@@ -47,10 +48,10 @@ export class FactView {
     if (permit !== undefined) this.acts.push({ fact, permit })
     switch (statement.kind) {
       case 'certificate-revoked':
-        this.revokedSerials.add(hexOf(statement.serial))
+        this.revokedSerials.set(hexOf(statement.serial), record.envelope)
         return
       case 'node-revoked':
-        this.revokedNodes.add(hexOf(statement.node))
+        this.revokedNodes.set(hexOf(statement.node), record.envelope)
         if (statement.reason === 'compromised') this.compromisedNodes.add(hexOf(statement.node))
         return
       case 'token-used':

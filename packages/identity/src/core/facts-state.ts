@@ -22,6 +22,7 @@ import {
   slotOf,
   type Authorities,
 } from './authority-rules.ts'
+import { fullCertificatesSerial, isSclerotium } from './certificate.ts'
 import { verifyCertificate } from './certificate-check.ts'
 import { readFact, readRotation, type FactContext, type FactRecord } from './fact-record.ts'
 import { missingFrom, vectorOf } from './fact-vector.ts'
@@ -31,7 +32,7 @@ import type { Foundation } from './foundations.ts'
 import { verifyGenesis, type VerifiedGenesis } from './genesis.ts'
 import { chainOf, type SignedRotation } from './key-chain.ts'
 import { allowsFact, type Mandate } from './quorum-policy.ts'
-import type { Crypto, Genesis, KeyRotation, NetworkId, UnixSeconds } from './model.ts'
+import type { Certificate, Crypto, Genesis, KeyRotation, NetworkId, UnixSeconds } from './model.ts'
 import type {
   FactVerdict,
   MandatedState,
@@ -183,6 +184,13 @@ export class FactNetworkState implements MandatedState {
 
   isCertificateRevoked(serial: Uint8Array): boolean {
     return this.#view.revokedSerials.has(hexOf(serial))
+  }
+
+  revocationOf({ subject, serial, nodeType }: Certificate): Uint8Array | undefined {
+    const { revokedNodes, revokedSerials } = this.#view
+    const serials = isSclerotium(nodeType) ? [serial, fullCertificatesSerial(subject)] : [serial]
+    const ofSerials = serials.flatMap((one) => revokedSerials.get(hexOf(one)) ?? [])
+    return revokedNodes.get(hexOf(subject)) ?? ofSerials[0]
   }
 
   isTokenSpent(tokenId: Uint8Array): boolean {

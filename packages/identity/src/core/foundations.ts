@@ -15,12 +15,12 @@ export interface Foundation {
 }
 
 /**
- * Returns the foundations that a certificate depends on, dependencies first.
+ * Returns the foundations that a certificate or a fact depends on, dependencies first.
  *
- * @param certificate - the certificate's envelope
+ * @param signed - its envelope
  */
 export function foundationsFor(
-  certificate: Uint8Array,
+  signed: Uint8Array,
   all: readonly Foundation[],
 ): readonly Uint8Array[] {
   const added = new Map<string, Foundation>()
@@ -42,7 +42,7 @@ export function foundationsFor(
       found.add(one)
     }
   }
-  follow(certificate)
+  follow(signed)
   for (const one of all) {
     if (one.fact.statement.kind !== 'key-rotated') continue
     follow(one.envelope)

@@ -1,5 +1,12 @@
 import { KEY_BYTES, SESSION_ID_BYTES } from '../constants.ts'
-import { checkClaim, makeClaim, makeFoundations, scoreOf, takeFoundations } from './claims.ts'
+import {
+  checkClaim,
+  makeClaim,
+  makeFoundations,
+  proveRevocation,
+  scoreOf,
+  takeFoundations,
+} from './claims.ts'
 import type { ClaimVerdict } from './claims.ts'
 import { HandshakeCore } from './handshake.ts'
 import type {
@@ -215,7 +222,10 @@ class Responder extends HandshakeCore {
       mode,
       unix: time.unix,
     })
-    if ('refused' in verdict) return this.refuse(verdict.refused, time)
+    if ('refused' in verdict) {
+      const proof = verdict.refused === 'revoked' ? proveRevocation(membership, claim) : []
+      return [...proof.map((message) => this.send(message)), ...this.refuse(verdict.refused, time)]
+    }
     this.#peer = verdict
     const own = [
       ...makeFoundations(membership).map((message) => this.send(message)),

@@ -50,6 +50,8 @@ export interface NetworkState {
   /** Returns true if the node was revoked with the reason `compromised`. */
   isNodeCompromised?(publicKey: Uint8Array): boolean
   isCertificateRevoked(serial: Uint8Array): boolean
+  /** Returns the envelope of a fact that revokes the certificate or its node, if there is one. */
+  revocationOf?(certificate: Certificate): Uint8Array | undefined
   /** Returns true if the token was used or revoked. */
   isTokenSpent(tokenId: Uint8Array): boolean
   /**

@@ -216,6 +216,20 @@ describe('the handshake refuses', () => {
       expect(refusal(result.responder)).toBe('by self: revoked')
       expect(refusal(result.initiator)).toBe('by peer: revoked')
     }
+    // Each has got the signed fact about itself, and no other.
+    expect(node.membership.state.isNodeRevoked(node.signer.publicKey)).toBe(true)
+    expect(node.membership.state.isCertificateRevoked(serial)).toBe(false)
+    expect(holder.membership.state.isCertificateRevoked(serial)).toBe(true)
+  })
+
+  test('a revoked node, with a proof even if it does not know the authority that revoked it', () => {
+    const ours = createTestNetwork(random.fork('later authority'))
+    const [initiator, by] = [createTestMember(ours), ours.newSigner()]
+    const node = initiator.signer.publicKey
+    ours.issueFact({ kind: 'authority-added', node: by.publicKey })
+    ours.issueFact({ kind: 'node-revoked', node, reason: 'removed' }, { by })
+    runPair(pairOf({ initiator, responder: createTestMember(ours) }))
+    expect(initiator.membership.state.isNodeRevoked(node)).toBe(true)
   })
 
   test('a node that the responder knows to have misbehaved', () => {

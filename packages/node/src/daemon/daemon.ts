@@ -48,6 +48,7 @@ import {
 } from '@mycelium/membership'
 import { removeLedger } from '../config/network-settings.ts'
 import type { LoadedConfig } from '../config/read-config.ts'
+import { OwnRevocation } from '../core/own-revocation.ts'
 import { BootstrapRunner } from './bootstrap-runner.ts'
 import { createDaemonClock } from './clock.ts'
 import { DaemonConfiguration, type DaemonConfigurationDeps } from './configuration.ts'
@@ -162,8 +163,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
   /** The type and roles of each member when it was last connected. */
   readonly seen = new Map<NodeId, { nodeType: NodeTypeName; roles: readonly string[] }>()
   running: Running | undefined
-  /** True if a peer refused this node as revoked. A revoked node never receives the fact itself. */
-  isRevoked = false
+  readonly #revocation = new OwnRevocation()
   readonly refusals = new Map<string, number>()
   #capabilities: { readonly cores: number; readonly memoryBytes: number } | undefined
 
@@ -180,6 +180,10 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     this.startedAt = this.clock.now()
     this.configuration = new DaemonConfiguration(deps, init)
     this.network = new NetworkComponents(this, () => this.running?.components)
+  }
+
+  get isRevoked(): boolean {
+    return this.#revocation.isBelieved
   }
 
   get admin(): Omit<RemoteDeps, 'authenticate'> {
@@ -218,8 +222,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
         await recoveryOf(parts.membership).rejoin(token, {
           dial: async (address, options) => await fabric.dialAddress?.(address, options),
         })
-        // An earlier refusal concerned a certificate, such as that of a former full node.
-        this.isRevoked = false
+        this.#revocation.rejoined()
       },
       tokenAddresses: () => fabric.addresses,
       call: async (owner, command, options) => {
@@ -410,14 +413,19 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     })
     membership.addEventListener('member:proven', ({ detail: { node, nodeType, roles } }) => {
       this.seen.set(node, { nodeType, roles })
+      this.#revocation.accepted(node)
     })
     membership.addEventListener('member:revoked', ({ detail: { node, reason } }) => {
       if (node === undefined) return
       // A leaving node is waiting for the response. The membership disconnects it afterwards.
       if (node !== membership.node && reason !== 'left') fabric.drop(node, 'revoked')
     })
-    membership.addEventListener('member:refused', ({ detail: { reason, isByPeer } }) => {
-      if (isByPeer && reason === 'revoked') this.isRevoked = true
+    membership.addEventListener('member:refused', ({ detail: { reason, isByPeer, node } }) => {
+      const { network } = isByPeer && reason === 'revoked' ? membership.status() : {}
+      if (network) {
+        const hasFact = membership.state?.revocationOf?.(network.certificate) !== undefined
+        this.#revocation.refused({ by: node, hasFact, authorities: network.authorities })
+      }
       this.refusals.set(reason, (this.refusals.get(reason) ?? 0) + 1)
     })
   }
