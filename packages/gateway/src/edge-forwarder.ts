@@ -7,7 +7,7 @@ import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import type { Clock, Defaulted } from '@mycelium/interface'
 import { checkFactory } from '@mycelium/interface/arguments'
-import { withClock } from '@mycelium/interface/system'
+import { pause, withClock } from '@mycelium/interface/system'
 import { loadAddon } from './addon.ts'
 import { ConnectionLimit, EDGE_PORTS, inboundFlowOf, outboundFlowOf } from './core/edge-filter.ts'
 import { parseMac } from './core/ethernet.ts'
@@ -22,12 +22,14 @@ const TABLE = 'netdev mycelium_edge'
 const NO_TABLE = `add table ${TABLE}\ndelete table ${TABLE}\n`
 const INTERFACE_NAME = /^[\w.-]{1,15}$/
 const NFT_MS_MAX = 20_000
+/** How often the rule is looked for. A reload of nftables usually deletes all tables. */
+const RULE_CHECK_MS = 5_000
 
 export interface EdgeForwarderDeps {
   readonly clock: Clock
   /** Gets the clients' Ethernet frames for one port. */
   readonly deliver: (port: number, frames: readonly Uint8Array[]) => void
-  /** Is called if the interface has gone down. The forwarder is then of no more use. */
+  /** Is called if the interface has gone down, or the rule is gone for good. The forwarder is then of no more use. */
   readonly lost: (error: Error) => void
 }
 
@@ -62,17 +64,25 @@ export async function openEdgeForwarder(
   const mtu = Math.min(link.mtu ?? Infinity, MTU_DEFAULT)
   const tap = openTap({ name: 'mycelium-edge%d' })
   let card: ReturnType<ReturnType<typeof loadAddon>['openCard']> | undefined
-  const close = (): void => [tap, card].forEach((one) => one?.close())
+  const closed = new AbortController()
+  const close = (): void => {
+    closed.abort()
+    for (const one of [tap, card]) one?.close()
+  }
+  const rules = rulesOf({ name, address, tap: tap.name })
   try {
     card = loadAddon().openCard({ name }, (frames, error) => {
       if (frames === undefined) deps.lost(new Error(`${name} has gone down`, { cause: error }))
     })
     tap.receive(receiverOf(deps), deps.lost)
-    await nft(rulesOf({ name, address, tap: tap.name }))
+    await nft(rules)
   } catch (error) {
     close()
     throw error
   }
+  keepRules(deps.clock, rules, closed.signal).catch((cause: unknown) => {
+    if (!closed.signal.aborted) deps.lost(new Error('its rule cannot be restored', { cause }))
+  })
   const send: EdgeForwarder['send'] = (frames, mayUse) => {
     for (const frame of frames) {
       const packet = readPacket(frame)
@@ -91,6 +101,15 @@ export async function openEdgeForwarder(
 /** Gives the edge's ports back to the kernel. Rejects with the error of `nft`. */
 export async function removeEdgeRules(): Promise<void> {
   await nft(NO_TABLE)
+}
+
+/** Restores the rule whenever another program has deleted it. Rejects with the error of `nft`. */
+async function keepRules(clock: Clock, rules: string, signal: AbortSignal): Promise<void> {
+  for (;;) {
+    await pause(RULE_CHECK_MS, signal, clock)
+    if (signal.aborted) return
+    await nft(`list table ${TABLE}\n`).catch(() => (signal.aborted ? undefined : nft(rules)))
+  }
 }
 
 function receiverOf({ clock, deliver }: EdgeForwarderDeps): (frames: Uint8Array) => void {

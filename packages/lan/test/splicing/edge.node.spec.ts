@@ -98,4 +98,11 @@ describe.skipIf(!mayRun)(`a visitor at the edge${NOT_TRIED}`, () => {
     }
     expect(await site.outside.ask('open', EDGE, 'photos.test')).toContain('photos greets')
   })
+
+  it('gets through again after a reload of nftables', async () => {
+    await run(machine, 'nft flush ruleset')
+    await vi.waitFor(async () => {
+      expect(await site.outside.ask('open', EDGE, 'photos.test')).toContain('photos greets')
+    }, PATIENCE)
+  })
 })
