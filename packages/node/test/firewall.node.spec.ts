@@ -96,8 +96,10 @@ it('a node whose default linksPort is taken uses a free one, and says so', async
   expect(node.status.warnings).toMatchObject([{ message: message as string, isAdvice: true }])
 })
 
-it('says nothing without an active firewall', async () => {
-  expect([...(await offer(true)), ...changes()]).toEqual([])
+it('without a known firewall, only --open-ports says that it has opened nothing', async () => {
+  expect(await offer(false)).toEqual([])
+  expect(await offer(true)).toEqual([expect.stringMatching(/no port was opened.*7750-7756\/tcp/)])
+  expect(changes()).toEqual([])
 })
 
 it('prints the commands for the ports that ufw does not admit yet', async () => {

@@ -38,10 +38,17 @@ export async function offerPorts(
 ): Promise<void> {
   const { signal, note } = context
   const firewall = wanted.length === 0 ? undefined : await findFirewall(signal)
-  const closed = firewall ? closedPorts(firewall, wanted) : []
-  if (firewall === undefined || closed.length === 0) return
-  const commands = openingCommands(firewall, closed)
+  const closed = firewall ? closedPorts(firewall, wanted) : wanted
+  if (closed.length === 0) return
   const list = closed.map((ports) => formatPorts(ports)).join(', ')
+  if (firewall === undefined) {
+    if (answer !== true) return
+    return note(
+      'Neither ufw nor firewalld is active, so no port was opened. ' +
+        `Any other rules of iptables or nftables must admit ${list}.`,
+    )
+  }
+  const commands = openingCommands(firewall, closed)
   const isRoot = process.geteuid?.() === 0
   const question = `The firewall ${firewall.name} is active. Open the node's ports (${list})?`
   if (answer === true || (isRoot && (await isAccepted(answer, question, context)))) {
