@@ -21,6 +21,8 @@ export interface Health {
   readonly failing: readonly { readonly name: string; readonly message: string }[]
   /** The other nodes that it reaches. */
   readonly reached: readonly string[]
+  /** Those of the nodes that it reached before a try, which have been revoked since. */
+  readonly revoked?: readonly string[]
   /** True if the network's shared state has responded since the daemon started. */
   readonly hasNetwork: boolean
 }
@@ -50,7 +52,9 @@ export function regressionOf({
   before,
   now,
 }: Readonly<Record<'before' | 'now', Health>>): string | undefined {
-  const lost = before.reached.filter((node) => !now.reached.includes(node))
+  const lost = before.reached.filter(
+    (node) => !now.reached.includes(node) && !now.revoked?.includes(node),
+  )
   if (lost.length > 0) {
     return now.reached.length === 0 ? 'it reached no other node' : `it did not reach ${lost[0]}`
   }

@@ -15,6 +15,7 @@ it.each<[Partial<Health>, string | undefined]>([
   [{ failing: [], reached: ['c', 'b', 'a'] }, undefined],
   [{ reached: [] }, 'it reached no other node'],
   [{ reached: ['a', 'c'] }, 'it did not reach b'],
+  [{ reached: ['a'], revoked: ['b'] }, undefined],
   [{ failing: [DISK, { name: 'etcd', message: 'closed' }] }, 'its check etcd failed: closed'],
   [{ hasNetwork: false }, 'it did not reach the shared state'],
 ])('judges the change %j', (change, regression) => {

@@ -96,7 +96,7 @@ export interface Daemon extends AsyncDisposable {
   readonly status: NodeStatus
   /** The configuration in use. */
   readonly effective: LoadedConfig
-  health(): Health
+  health(reachedBefore?: readonly string[]): Health
 }
 
 /**
@@ -131,7 +131,7 @@ export async function startDaemon(deps: DaemonDeps, init: DaemonInit): Promise<D
     get effective() {
       return node.configuration.effective
     },
-    health: () => node.view.health(),
+    health: (reachedBefore) => node.view.health(reachedBefore),
     [Symbol.asyncDispose]: () => ends.disposeAsync(),
   }
 }

@@ -11,7 +11,7 @@ import {
 import type { Health, Metric, NodeNames } from '@mycelium/component/core'
 import { type ComponentHost, type EventFeed, messageWithRemedy } from '@mycelium/component/host'
 import type { Fabric, PeerView } from '@mycelium/fabric'
-import type { Membership } from '@mycelium/identity'
+import { type Membership, publicKeyOf } from '@mycelium/identity'
 import type { Clock, NodeId } from '@mycelium/interface'
 import {
   differenceOf,
@@ -115,12 +115,14 @@ export class DaemonView {
   }
 
   /** Returns what a try of new settings must not make worse. Client nodes come and go. */
-  health(): Health {
+  health(reachedBefore: readonly string[] = []): Health {
+    const { state } = this.#here.parts.membership
     const isReached = ({ isSelf, state, isSilent, nodeType }: MemberStatus): boolean =>
       !isSelf && state !== 'away' && !isSilent && nodeType !== 'hypha'
     return {
       failing: this.checks().filter(({ ok }) => !ok),
       reached: this.members().flatMap((member) => (isReached(member) ? member.node : [])),
+      revoked: reachedBefore.filter((node) => state?.isNodeRevoked(publicKeyOf(node))),
       hasNetwork: this.#here.bootstrap.state.phase === 'monitoring',
     }
   }

@@ -32,7 +32,7 @@ export async function runTrial(ended: AbortSignal): Promise<void> {
   })
   try {
     const [order] = (await once(process, 'message', { signal })) as [TrialOrder]
-    const { paths, local, settings, limitMs, isDev } = order
+    const { paths, local, settings, limitMs, isDev, reached } = order
     const workerData = limitMs + 2 * STOP_MS_MAX
     new Worker(WATCHDOG, { eval: true, execArgv: [], workerData }).unref()
     const composition = await compose(paths, local.overrides)
@@ -41,7 +41,7 @@ export async function runTrial(ended: AbortSignal): Promise<void> {
     const init = { paths, effective, version: version(), isDev, isTrial: true }
     await using daemon = await startAgain({ logger }, init)
     while (!signal.aborted) {
-      send({ health: daemon.health() })
+      send({ health: daemon.health(reached) })
       await pause(REPORT_INTERVAL_MS, signal)
     }
   } catch (error) {

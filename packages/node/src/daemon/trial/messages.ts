@@ -11,6 +11,8 @@ export interface TrialOrder extends Omit<SettingsTry, 'id'> {
   readonly paths: Paths
   readonly local: LocalSources
   readonly isDev: boolean
+  /** The nodes that the stopped daemon reached. An older release does not say. */
+  readonly reached?: readonly string[]
 }
 
 /** The child process sends its health regularly, or once why its daemon did not start or ends. */

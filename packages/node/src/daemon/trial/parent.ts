@@ -55,7 +55,14 @@ export async function runChild(
     healthySince = regression === undefined ? (healthySince ?? heardAt) : undefined
     if (heardAt - (healthySince ?? heardAt) >= holdMs) verdict.resolve(undefined)
   })
-  const order: TrialOrder = { paths, local: effective.local, settings, limitMs, isDev }
+  const order: TrialOrder = {
+    paths,
+    local: effective.local,
+    settings,
+    limitMs,
+    isDev,
+    reached: before.reached,
+  }
   // A child process that cannot take the order exits, which is reported.
   child.send(order, () => {})
   const checks = setInterval(() => {
