@@ -27,7 +27,7 @@ const REVIEWED = {
     vm.accept-loss`,
   'network=read': `
     alerts.list bridge.list backup.show domain.show events.list load.show overview.show
-    bridge.backups ceph.show edge.show process.list task.grants
+    bridge.backups ceph.show edge.show machines.losses process.list task.grants
     component.list image.list links.list machines.show members.list nodes placement.capacity
     placement.plan secrets.list settings.rollout status upgrades.status volume.list volume.show`,
   'network=operate': `

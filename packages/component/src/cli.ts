@@ -45,6 +45,7 @@ export {
   type PlainOption,
   type PlainTable,
 } from './cli/plain-commands.ts'
+export { acceptLosses, isAsked } from './cli/accept-losses.ts'
 export { confirm, prompt } from './cli/prompt.ts'
 export { asRaw } from './cli/raw.ts'
 export { RenamedOption } from './cli/renamed-option.ts'

@@ -27,6 +27,8 @@ export interface Departure {
   readonly moved: readonly string[]
   /** True if the machine returns under a new id, and so keeps only what components `inherit`. */
   readonly getsNewId?: boolean
+  /** True if it goes without a drain, so that only those are candidates who take over by themselves. */
+  readonly isSudden?: boolean
 }
 
 /** Something that the network has only as long as enough machines hold it. */

@@ -123,7 +123,7 @@ describe('up --dev', () => {
     expect(await must('lan', ...at('kept'))).not.toContain('203.0.113.8')
 
     // A script goes on, as it did with earlier releases.
-    expect((await mycelium(...range)).stderr).toContain('These addresses are public')
+    expect((await mycelium(...range)).stderr).toContain('these addresses are public')
     expect(await must('lan', ...at('kept'))).toContain('203.0.113.8')
   })
 

@@ -243,6 +243,7 @@ const TYPED: Readonly<Record<string, string>> = {
   'load.show': 'page',
   'machines.cancel-reboots': 'reboot',
   'machines.drain': 'drain',
+  'machines.losses': 'revoke',
   'machines.reboot': 'reboot',
   'machines.resume': 'resume',
   'machines.resume-all': 'resume',

@@ -1,12 +1,13 @@
 /** Implements the commands of cli.ts that are not plain. */
-import { clientOf, UsageError } from '@mycelium/component'
+import { clientOf, codeOf, UsageError } from '@mycelium/component'
 import {
+  acceptLosses,
   type CommandContext,
-  confirm,
   type NodeOptions,
   pathsOf,
   readPassword,
 } from '@mycelium/component/cli'
+import { messageOf } from '@mycelium/interface/errors'
 import { BACKUPS } from './backups/commands.ts'
 import { storeLines } from './backups/describe.ts'
 import { BRIDGE_COMMANDS, type BridgeView } from './commands.ts'
@@ -34,6 +35,9 @@ interface Options extends NodeOptions {
 
 /** Returns its result for programs, and its lines for people. */
 type Action = (options: Options, context: CommandContext) => Promise<[object, readonly string[]]>
+
+/** The errors of a command or a node that has bridges without the package for backups. */
+const NO_BACKUPS = ['ERR_MODULE_NOT_FOUND', UsageError.kind.code]
 
 const run = clientOf(BRIDGE_COMMANDS)
 const via = (options: Options, { signal }: CommandContext) => ({ paths: pathsOf(options), signal })
@@ -65,36 +69,28 @@ const accept: Action = async (options, context) => {
 const remove: Action = async (options, context) => {
   const { bridge: name } = options
   const losses = await Promise.all([ownLosses(options, context), storeLosses(options, context)])
-  await acceptLosses(losses.flat(), options, context)
+  await checkAccepted(losses.flat(), options, context)
   const result = await run('bridge.remove', { name }, via(options, context))
   return [result, [`The bridge ${name} is removed. The other network should remove its side too.`]]
 }
 
 const unexport: Action = async (options, context) => {
   const { bridge, subject: name } = options
-  await acceptLosses(await storeLosses(options, context, name), options, context)
+  await checkAccepted(await storeLosses(options, context, name), options, context)
   const result = await run('bridge.unexport', { bridge, name }, via(options, context))
   return [result, [`The export ${name} is withdrawn from ${bridge}.`]]
 }
 
 const unimport: Action = async (options, context) => {
   const { bridge, subject: name } = options
-  await acceptLosses(await ownLosses(options, context, name), options, context)
+  await checkAccepted(await ownLosses(options, context, name), options, context)
   const result = await run('bridge.unimport', { bridge, name }, via(options, context))
   return [result, [`${name} of ${bridge} is no longer imported.`]]
 }
 
 /** @throws {UsageError} the user does not accept them */
-async function acceptLosses(
-  losses: readonly string[],
-  { yes }: Options,
-  context: CommandContext,
-): Promise<void> {
-  for (const loss of losses) context.note(context.typed(`warning: ${loss}`))
-  // A script cannot answer and must keep working, so without a terminal the command only warns.
-  const isAsked = losses.length > 0 && !yes && context.isLive && process.stdin.isTTY
-  if (isAsked && !(await confirm('Remove it?', context, { isRisky: true })))
-    throw new UsageError('nothing was removed')
+async function checkAccepted(...given: Parameters<typeof acceptLosses>): Promise<void> {
+  if (!(await acceptLosses(...given))) throw new UsageError('nothing was removed')
 }
 
 /** Describes the other network's backups that depend on a bridge, or on one of its exports. */
@@ -120,13 +116,17 @@ async function ownLosses(
   context: CommandContext,
   name?: string,
 ): Promise<string[]> {
-  // A node may have bridges without the package for backups.
-  const own = await import('@mycelium/backup/component')
-    .then(({ BACKUP_COMMANDS }) =>
-      clientOf(BACKUP_COMMANDS)('backup.show', {}, via(options, context)),
-    )
-    .catch(() => undefined)
-  const [url = '', prefix] = [own?.target?.url, `bridge:${options.bridge}/`]
+  let url: string
+  try {
+    const { BACKUP_COMMANDS } = await import('@mycelium/backup/component')
+    const { target } = await clientOf(BACKUP_COMMANDS)('backup.show', {}, via(options, context))
+    url = target?.url ?? ''
+  } catch (error) {
+    context.signal.throwIfAborted()
+    if (NO_BACKUPS.includes(codeOf(error))) return []
+    return [`this network's backups may depend on it, and cannot be checked: ${messageOf(error)}`]
+  }
+  const prefix = `bridge:${options.bridge}/`
   if (name === undefined ? !url.startsWith(prefix) : url !== prefix + name) return []
   return [
     `this network can no longer make or restore its backups at ${url}. ` +

@@ -113,13 +113,17 @@ describe.skipIf(lack)(`a project's data${lack}`, { timeout: 300_000 }, () => {
   })
 
   it('writes the deployed Compose file, and replaces no other', async () => {
-    const { local, mycelium } = await startCommands(native)
+    const { local, mycelium, notes } = await startCommands(native)
     const originals = [{ path: 'compose.yaml', text: '# The shop.\n' }]
     await engine.apply({ ...shop('data', { external: true }), originals }, { open })
     expect(await mycelium('data', 'compose', 'shop')).toEqual(['# The shop.'])
     await mycelium('data', 'compose', 'shop', local('copy'))
     expect(fs.readFileSync(local('copy/compose.yaml'), 'utf8')).toBe('# The shop.\n')
     await expect(mycelium('data', 'compose', 'shop', local('copy'))).rejects.toThrow('exists')
+    expect(notes.join()).not.toContain('is in use')
+    fs.renameSync(local('copy/compose.yaml'), local('copy/other'))
+    await mycelium('data', 'compose', 'shop', local('copy'))
+    expect(notes.join()).toMatch(/copy is in use, .*: compose.yaml/)
     await native.run('sh', '-c', "sed -i 's,compose.yaml,../up.yaml,' /srv/mycelium/version-*")
     await expect(mycelium('data', 'compose', 'shop', local('copy'))).rejects.toThrow('path')
     expect(fs.existsSync(local('up.yaml'))).toBe(false)

@@ -1,5 +1,6 @@
-import { clientOf, EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
+import { clientOf, EXIT_CONFLICT, EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
 import {
+  acceptLosses,
   type CommandContext,
   type NodeOptions,
   pathsOf,
@@ -23,6 +24,7 @@ export interface Options extends NodeOptions {
   readonly acmeCa?: string
   readonly dnsWait?: number
   readonly dnsAlias?: string
+  readonly yes?: boolean
 }
 
 type Action = (argument: string, options: Options, context: CommandContext) => Promise<number>
@@ -49,6 +51,10 @@ export const ACTIONS: Readonly<Record<'domain.set' | 'ca', Action>> = {
     const serverCa = acmeCa === undefined ? undefined : await read(acmeCa, 'the certificate')
     const dns = { provider, credentials, dnsWaitSeconds: dnsWait, dnsAlias: options.dnsAlias }
     const input = { domain, server, serverCa, ...dns }
+    const { dnsAlias: former } = await ask('domain.show', {}, initOf(options, context))
+    const loss = `the domain loses its alias, so orders may fail. To keep it: --dns-alias ${former}`
+    const losses = former !== undefined && dns.dnsAlias === undefined ? [loss] : []
+    if (!(await acceptLosses(losses, options, context))) return EXIT_CONFLICT
     const view = await ask('domain.set', input, initOf(options, context))
     context.result('mycelium.domain/1', view, () => domainLines(view, context.typed))
     return EXIT_OK

@@ -1,4 +1,10 @@
-import { type AddCommand, addNodeOptions, integer, plainCommands } from '@mycelium/component/cli'
+import {
+  type AddCommand,
+  addNodeOptions,
+  integer,
+  plainCommands,
+  yesOption,
+} from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import type { ACTIONS, Options } from './cli-actions.ts'
 import { DNS_WAIT_SECONDS_MAX, HTTPS_COMMANDS } from './commands.ts'
@@ -33,6 +39,7 @@ export const addHttps: AddCommand = (program, act) => {
       'wait this long for DNS records (default: until public resolvers have them)',
       integer(1, DNS_WAIT_SECONDS_MAX),
     )
+    .addOption(yesOption('do not ask if this drops the alias'))
   define('domain.set', setting)
   addToDomain('domain.remove', {
     alias: 'rm',

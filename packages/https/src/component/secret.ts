@@ -21,7 +21,7 @@ export const DOMAIN_SECRET: SharedSecret<DomainRecord> = new SharedSecret({
     'dns-login': {
       title: "the login at the domain's DNS provider",
       fix:
-        'revoke it at the provider, and give a new one to ' +
+        'revoke it at the provider, and give a new one, with any --dns-alias that you use, to ' +
         'mycelium domain set DOMAIN --dns PROVIDER --env-file FILE',
       isSame: (one, other) =>
         isDeepStrictEqual(parseSecrets(one).credentials, parseSecrets(other).credentials),

@@ -90,6 +90,13 @@ it.for([
   expect(stdout).toMatch(new RegExp(`${warning}.*--dns-alias`))
 })
 
+it('warns if a new login comes without the alias of the former one', async () => {
+  const { run } = await openHttps(['full'])
+  const withAlias = `${setting('example.test')} --dns-alias home.example.net`
+  for (const _ of ['first', 'again']) expect((await run(withAlias)).stderr).not.toContain('loses')
+  expect((await run(setting('example.test'))).stderr).toContain('--dns-alias home.example.net')
+})
+
 it('names a login that a revoked node knows, until another one is set', async () => {
   const { network, one, two, time, run } = await openHttps()
   expect((await run(setting('https://Example.test/'))).stdout).toContain(

@@ -46,6 +46,16 @@ it('refuses each loss until it is accepted, and -y accepts only a brief one', as
   expect(await say(one, `drain ${two.id} -y --accept majority`)).toContain('may be switched off')
 })
 
+it('lists what the removal of a node loses', async () => {
+  const { one, two, three, guest } = await openManagement()
+  const lostWith = async ({ id: node }: typeof one) =>
+    (await one.call('machines.losses', { node })) as { losses: { name: string }[] }
+  Object.assign(guest, { node: two.id, standbys: [three.id] })
+  expect(await lostWith(two)).toEqual({ losses: [] })
+  await three.kill()
+  expect((await lostWith(two)).losses.map(({ name }) => name)).toContain('majority')
+})
+
 it('another full node finishes the drain of a manager that has died', async () => {
   const { network, one, two, guest, time } = await openManagement(['full', 'full', 'light'])
   const light = network.nodes[2]!

@@ -30,7 +30,7 @@ const isCurrent = ({ lag = 0 }: MemberView): boolean => lag <= LEARNER_LAG_MAX
 export function voteDuties(
   view: MembersView,
   witnessed: Witnessed,
-  { node }: Departure,
+  { node, isSudden }: Departure,
   hasDiskFault: NodeContext['hasDiskFault'],
 ): Duty[] {
   const { members, leader } = view
@@ -48,17 +48,19 @@ export function voteDuties(
   const handed = { holders: [node], needed: 1, candidates, loss }
   const count = voters.length + (votingPlaces ? 1 : 0)
   // The number of votes is even only in the middle of a change.
-  if (count % 2 === 0) return [{ ...handed, waitsFor: 'the change of the voters' }]
+  if (count % 2 === 0 && !isSudden) return [{ ...handed, waitsFor: 'the change of the voters' }]
   const votes: Duty = {
     holders: [
       ...nodesOf(voters.filter(isSound).filter(isCurrent)),
       ...(canVote(pair, node) ? [WITNESS] : []),
     ],
-    needed: (count + 1) / 2,
+    needed: Math.floor(count / 2) + 1,
     candidates: [...candidates, ...(PASSING.includes(pair?.limit?.why) ? [WITNESS] : [])],
     waitsFor: limit ? `the witness, since ${limit}` : 'other machines to have a majority of votes',
     loss,
   }
+  // A new voter needs a majority of the old ones, whereas a new leader is simply elected.
+  if (isSudden) return [{ ...votes, candidates: [] }]
   return leader === node ? [votes, { ...handed, waitsFor: 'another voter to lead' }] : [votes]
 }
 

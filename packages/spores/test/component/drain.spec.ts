@@ -17,6 +17,17 @@ it('a voter with a full disk has no vote, and gets none by waiting', () => {
   ])
 })
 
+it('a leader that goes all of a sudden hands nothing over, and no learner gets its vote', () => {
+  const members = [
+    { node: 'a', role: 'voter', lag: 0 },
+    { node: 'b', role: 'learner', lag: 0 },
+  ]
+  const view = { members, leader: 'a' } as unknown as MembersView
+  expect(voteDuties(view, {}, { node: 'a', isSudden: true } as Departure, undefined)).toMatchObject(
+    [{ needed: 1, holders: ['a'], candidates: [] }],
+  )
+})
+
 it.each([
   [{ why: 'alone', node: 'a' }, 0],
   [{ why: 'silent', node: 'b' }, 0],

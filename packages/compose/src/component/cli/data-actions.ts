@@ -1,9 +1,9 @@
 /** Implements the commands that data-commands.ts declares. */
 import { existsSync } from 'node:fs'
-import { mkdir, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { ConflictError, EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
-import { asRaw, type CommandContext, confirm, type NodeOptions } from '@mycelium/component/cli'
+import { acceptLosses, asRaw, type CommandContext, type NodeOptions } from '@mycelium/component/cli'
 import { parseDataPath } from '../../core/copy-plan.ts'
 import { PATH_FORMS } from '../../core/path-forms.ts'
 import { envLine } from '../../core/read/variables.ts'
@@ -12,7 +12,6 @@ import type { Input } from '../commands.ts'
 import { originalFile } from '../data-commands.ts'
 import { copyFromProject, copyToProject } from './copy.ts'
 import { fileLines, renderBytes, volumeLines } from './data-lines.ts'
-import { warningLine } from './deploy-lines.ts'
 import { initOf } from './project-actions.ts'
 
 export interface DataOptions extends NodeOptions {
@@ -74,18 +73,10 @@ const rm: Action = async ([path = ''], options, context) => {
   const remove = (sparesShares: boolean) =>
     callProject('project.remove-files', { ...input, sparesShares }, initOf(options, context))
   if ((await remove(options.yes !== true)).isSpared) {
-    context.note(
-      warningLine(
-        `${path} is on a share, so this deletes its files from the NAS. ` +
-          'No snapshot or backup of the project has them.',
-      ),
-    )
-    // A script is not asked, because earlier releases did not ask.
-    if (
-      context.isLive &&
-      process.stdin.isTTY &&
-      !(await confirm('Continue?', context, { isRisky: true }))
-    ) {
+    const loss =
+      `${path} is on a share, so this deletes its files from the NAS. ` +
+      'No snapshot or backup of the project has them.'
+    if (!(await acceptLosses([loss], options, context))) {
       context.print('Nothing was done.')
       return EXIT_FAILED
     }
@@ -133,6 +124,12 @@ const compose: Action = async ([name = '', folder], options, context) => {
     throw new UsageError(`${name} names a file outside its directory, so nothing was written`)
   const taken = files.map(({ path }) => join(folder, path)).find(existsSync)
   if (taken) throw new ConflictError(`${taken} exists. To do: name another directory`)
+  // In a home directory, a name such as .ssh/config would take effect.
+  if (existsSync(folder) && (await readdir(folder)).length > 0) {
+    const names = files.map(({ path }) => path).join(', ')
+    const risk = `${folder} is in use, and gets files whose names the project has chosen: ${names}`
+    if (!(await acceptLosses([risk], options, context))) return EXIT_FAILED
+  }
   for (const { path, text } of files) {
     await mkdir(dirname(join(folder, path)), { recursive: true })
     await writeFile(join(folder, path), text, { flag: 'wx', mode: 0o600 })

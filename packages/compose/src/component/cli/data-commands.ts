@@ -47,6 +47,7 @@ export const addDataCommands: AddCommand = (program, act) => {
     .description("Print a project's deployed Compose file")
     .argument(...PROJECT)
     .argument('[directory]', 'write it there instead, with its env files')
+    .addOption(yesOption('do not ask if that directory is in use'))
   add(data, 'deploy-log')
     .description("Print the output of a project's last deploy")
     .argument(...PROJECT)

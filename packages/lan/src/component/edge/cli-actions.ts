@@ -1,6 +1,7 @@
 /** The actions and the output of `mycelium edge`. */
-import { clientOf, ConflictError, EXIT_OK, NotReadyError } from '@mycelium/component'
+import { clientOf, ConflictError, EXIT_CONFLICT, EXIT_OK, NotReadyError } from '@mycelium/component'
 import {
+  acceptLosses,
   type CommandContext,
   hasMember,
   type NodeOptions,
@@ -11,13 +12,14 @@ import {
 import { EDGE_PORTS, removeEdgeRules } from '@mycelium/gateway'
 import { messageOf } from '@mycelium/interface/errors'
 import { EDGE_COMMANDS } from './commands.ts'
-import { edgeMessage } from './describe.ts'
+import { edgeLosses, edgeMessage } from './describe.ts'
 import { decodeEdgeToken, removeEdgeIdentity, writeEdgeIdentity } from './identity.ts'
 import { isEdgeRunning } from './standalone.ts'
 import { RELAY_PORTS } from './wire.ts'
 
 export interface EdgeOptions extends NodeOptions {
   readonly tokenFile?: string
+  readonly yes?: boolean
 }
 
 type Action = (
@@ -46,6 +48,21 @@ export const ACTIONS = {
     const result = await clientOf(EDGE_COMMANDS)('edge.add', { address }, at)
     context.result('mycelium.edge.add/1', result, () => [result.token])
     context.note(`On ${address}, give this token to: sudo mycelium edge enable --token-file -`)
+    return EXIT_OK
+  },
+  remove: async (options, context) => {
+    const [call, at] = [
+      clientOf(EDGE_COMMANDS),
+      { paths: pathsOf(options), signal: context.signal },
+    ]
+    const { edge } = await call('edge.show', {}, at)
+    if (!(await acceptLosses(edge ? edgeLosses(edge) : [], options, context))) return EXIT_CONFLICT
+    context.result('mycelium.edge.remove/1', await call('edge.remove', {}, at), () => [
+      context.typed(
+        'The network has no edge, so homes without another relay are separated. ' +
+          'On that machine, run: mycelium edge disable',
+      ),
+    ])
     return EXIT_OK
   },
   enable: async (options, context) => {

@@ -3,6 +3,7 @@ import {
   addNodeOptions,
   addPlaceOptions,
   plainCommands,
+  yesOption,
 } from '@mycelium/component/cli'
 import type { ACTIONS, EdgeOptions } from './cli-actions.ts'
 import { EDGE_COMMANDS } from './commands.ts'
@@ -25,11 +26,11 @@ export const addEdge: AddCommand = (program, act) => {
     .description(EDGE_COMMANDS['edge.add'].summary)
     .argument('<address>', 'public IPv4 address of the machine')
   addNodeOptions(add).action(action('add', () => add.args))
-  addPlain('edge.remove', {
-    sentence: () =>
-      'The network has no edge, so homes without another relay are separated. ' +
-      'On that machine, run: mycelium edge disable',
-  })
+  const remove = group
+    .command('remove')
+    .description(EDGE_COMMANDS['edge.remove'].summary)
+    .addOption(yesOption())
+  addNodeOptions(remove).action(action('remove'))
   addPlaceOptions(
     group
       .command('enable')

@@ -23,6 +23,8 @@ const view = z.lazy(() =>
     forwards: z.array(z.enum(['names', 'vpn'])),
     /** True if members can reach this node through it. */
     isRelaying: z.boolean(),
+    /** The names of the members that this node reaches only through it. */
+    relayed: z.array(z.string()).optional(),
   }),
 )
 export type EdgeView = z.output<typeof view>

@@ -19,6 +19,18 @@ export function edgeMessage({ failure, forwards, isRelaying }: EdgeView): string
   return `it forwards ${forwarded}, and ${isRelaying ? 'relays' : 'does not relay'} for this node`
 }
 
+/** Describes what stops working without the edge. */
+export function edgeLosses({ forwards, relayed = [] }: EdgeView): string[] {
+  const forwarded = forwards.map((what) => NOUNS[what]).join(' and ')
+  const separation =
+    `this node reaches ${relayed.join(', ')} only through the edge. Without another relay, ` +
+    'the machines on one side lose the majority, and can neither change anything nor fail over'
+  return [
+    ...(forwarded ? [`the Internet can no longer reach ${forwarded} through the edge`] : []),
+    ...(relayed.length > 0 ? [separation] : []),
+  ]
+}
+
 /** Returns the edge's part in the verdict. */
 export function edgeReport(
   view: EdgeView,

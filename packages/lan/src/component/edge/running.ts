@@ -41,7 +41,11 @@ export function createEdge(context: Context): RunningComponent<typeof EDGE_COMMA
         // Without the edge there may be no majority, and this command must say why.
         const record =
           reconciler.record ?? (await context.askState(() => store.read(EDGE_KEY, options)))?.value
-        return { edge: record && viewOf(record, reconciler) }
+        if (record === undefined) return {}
+        const relayed = context.fabric.peers
+          .filter(({ isRelayed, address }) => isRelayed && address.includes(record.node))
+          .map(({ peer }) => context.members().find(({ node }) => node === peer)?.name ?? peer)
+        return { edge: { ...viewOf(record, reconciler), ...(relayed.length > 0 && { relayed }) } }
       },
     },
     survey: async (options) => {

@@ -1,9 +1,14 @@
-import { clientOf, EXIT_CONFLICT, EXIT_OK, type ResultOf } from '@mycelium/component'
 import {
+  type ClientInit,
+  clientOf,
+  EXIT_CONFLICT,
+  EXIT_OK,
+  type ResultOf,
+} from '@mycelium/component'
+import {
+  acceptLosses,
   type AddCommand,
   addNodeOptions,
-  type CommandContext,
-  confirm,
   type NodeOptions,
   pathsOf,
   plainCommands,
@@ -26,11 +31,10 @@ const FIRST_STEP = [
   "On rented servers, publish ports on the gateways' own addresses:",
   '  mycelium lan range own',
 ]
-const PUBLIC_RANGE = [
-  'These addresses are public, so anyone on the Internet can reach their ports, past the',
-  "gateways' firewalls. Each has its own MAC address, for which a hoster may block the server.",
-  'To publish ports on a rented server, run: mycelium lan range own',
-]
+const PUBLIC_RANGE =
+  'these addresses are public, so anyone on the Internet can reach their ports, past the ' +
+  "gateways' firewalls. Each has its own MAC address, for which a hoster may block the server. " +
+  'To publish ports on a rented server, run: mycelium lan range own'
 const VM = ['<vm>', 'VM name'] as const
 const PUBLISH = 'Give a VM one of them: mycelium lan publish VM -p 80:80'
 
@@ -88,12 +92,13 @@ const addRange: AddCommand = (lan, act) => {
     .command('range')
     .description('Reserve a range of LAN addresses for VMs, or use DHCP')
     .argument('<addresses>', 'address range, such as 192.168.1.240-249, or dhcp, own or none')
-    .addOption(yesOption('use a range of public addresses without asking'))
+    .addOption(yesOption('do not ask if the addresses are public, or if the VPN stops'))
   addNodeOptions(command).action(
     act(async (options: Options, context) => {
       const [range = ''] = command.args
-      if (!(await mayUse(range, options, context))) return EXIT_CONFLICT
       const init = { paths: pathsOf(options), signal: context.signal }
+      const risks = options.yes ? [] : await risksOf(range, init)
+      if (!(await acceptLosses(risks, options, context))) return EXIT_CONFLICT
       const result = await clientOf(LAN_COMMANDS)('house.range', { range }, init)
       context.result('mycelium.house.range/1', result, () =>
         rangeLines(result).map((line) => context.typed(line)),
@@ -103,20 +108,18 @@ const addRange: AddCommand = (lan, act) => {
   )
 }
 
-/**
- * Asks before a range of public addresses is used. A script only gets the warning, as it must work
- * unchanged. The daemon refuses a malformed range.
- */
-async function mayUse(text: string, { yes }: Options, context: CommandContext): Promise<boolean> {
+/** Describes what a range exposes or ends. The daemon refuses a malformed range. */
+async function risksOf(text: string, init: ClientInit): Promise<string[]> {
+  if (text === 'own') {
+    const { vpnAddress } = await clientOf(LAN_COMMANDS)('house.list', {}, init)
+    return vpnAddress ? [`the VPN loses its address ${vpnAddress}, and stops working`] : []
+  }
   const { formatRange, parseRange } = await import('../../core/plan.ts')
   const { isPublicAddress } = await import('../../core/links.ts')
   const range = parseRange(text)
-  if (yes || 'problem' in range || !formatRange(range).split('-').some(isPublicAddress)) return true
-  for (const line of PUBLIC_RANGE) context.note(context.typed(line))
-  if (!context.isLive || !process.stdin.isTTY) return true
-  if (await confirm(`Use ${formatRange(range)}?`, context, { isRisky: true })) return true
-  context.note('Nothing was changed. To go on without a question, give --yes.')
-  return false
+  return 'problem' in range || !formatRange(range).split('-').some(isPublicAddress)
+    ? []
+    : [PUBLIC_RANGE]
 }
 
 function sharedLines({

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { EdgeView } from '../../../src/component/edge/commands.ts'
-import { edgeReport } from '../../../src/component/edge/describe.ts'
+import { edgeLosses, edgeReport } from '../../../src/component/edge/describe.ts'
 
 const WELL: EdgeView = { address: '203.0.113.7', forwards: ['names', 'vpn'], isRelaying: true }
 const reportOf = (change: Partial<EdgeView>, names = true) =>
@@ -16,4 +16,12 @@ it('reports each part that does not work', () => {
   expect(reportOf({ failure: 'it is silent' }).state).toBe('down')
   expect(reportOf({ forwards: ['vpn'] }).state).toBe('degraded')
   expect(reportOf({ isRelaying: false }).risk).toMatch(/7752/)
+})
+
+it('names what stops without the edge', () => {
+  expect(edgeLosses({ ...WELL, forwards: [] })).toEqual([])
+  expect(edgeLosses({ ...WELL, relayed: ['attic'] })).toEqual([
+    expect.stringContaining('no longer reach HTTPS names and the VPN'),
+    expect.stringMatching(/reaches attic only through the edge.*lose the majority/),
+  ])
 })

@@ -78,6 +78,14 @@ export const MACHINE_COMMANDS = {
     input: nothing,
     output: overview,
   },
+  'machines.losses': {
+    summary: 'List what the network loses if a node is removed now',
+    access: { role: 'read', on: 'network' },
+    authority: 'read',
+    where: 'daemon',
+    input: z.lazy(() => z.object({ node: nodeId })),
+    output: z.lazy(() => z.object({ losses: z.array(loss) })),
+  },
   'machines.drain': {
     ...CHANGE,
     summary: 'Move all work off a machine, to switch it off',

@@ -4,6 +4,7 @@ import {
   type InputOf,
   isFullNode,
   isReachable,
+  type Loss,
   NotReadyError,
   UsageError,
 } from '@mycelium/component'
@@ -11,6 +12,7 @@ import { windowComplaint } from '@mycelium/component/core'
 import { NotAuthorityError } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { beginDrain, beginResume, unaccepted } from '../../core/drain-steps.ts'
+import { whatIsLost } from '../../core/losses.ts'
 import { drainIn, type Reboot, type TurnRecord, withoutDrain } from '../../core/turn.ts'
 import { assess } from './assess.ts'
 import type { MACHINE_COMMANDS, Overview, Plan } from './commands.ts'
@@ -18,7 +20,7 @@ import type { Context } from './context.ts'
 import { describeLoss } from './describe.ts'
 import { ask } from './peer-rpc.ts'
 
-type Input<Verb extends 'drain' | 'resume' | 'reboot'> = InputOf<
+type Input<Verb extends 'losses' | 'drain' | 'resume' | 'reboot'> = InputOf<
   (typeof MACHINE_COMMANDS)[`machines.${Verb}`]
 >
 
@@ -42,6 +44,27 @@ export async function show({ store, askState }: Context, options: AbortOptions):
     rebootWaits: [...rebootWaits],
     ...(window && { window: { from: window.from, to: window.to, timeZone: window.timeZone } }),
   }
+}
+
+/**
+ * Lists what no other machine can take over from a node. Unlike a drain's plan, it does not ask
+ * that node, which may be in a thief's hands.
+ */
+export async function listLosses(
+  context: Context,
+  input: Input<'losses'>,
+  options: AbortOptions,
+): Promise<{ losses: Loss[] }> {
+  const node = input.node as NodeId
+  if (!isFullNode(context)) throw new NotAuthorityError()
+  const sudden = { state: 'maintenance', scope: 'network', isSudden: true } as const
+  const departure = { ...sudden, node, accepted: [], moved: [] }
+  const duties = await context.askState(
+    async () => (await context.workload?.beforeLeaving?.(departure, options)) ?? [],
+  )
+  const away = context.members().flatMap((one) => (one.state === 'away' ? one.node : []))
+  const { losses } = whatIsLost([node, ...away], duties)
+  return { losses: [...new Map(losses.map((loss) => [loss.message, loss])).values()] }
 }
 
 export async function drain(

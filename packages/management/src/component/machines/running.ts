@@ -98,6 +98,7 @@ function handlersOf(context: Context): RunningComponent<typeof MACHINE_COMMANDS>
   const shutdowns = () => import('./network-shutdown/handlers.ts')
   return {
     'machines.show': async (_, options) => (await handlers()).show(context, options),
+    'machines.losses': async (...given) => (await handlers()).listLosses(context, ...given),
     'machines.drain': async (...given) => (await handlers()).drain(context, ...given),
     'machines.resume': async (...given) => (await handlers()).resume(context, ...given),
     'machines.reboot': async (...given) => (await handlers()).reboot(context, ...given),

@@ -1,6 +1,7 @@
 /** What the commands of membership do. It is loaded only when one of them runs. */
 import { readFile } from 'node:fs/promises'
 import {
+  EXIT_CONFLICT,
   EXIT_OK,
   type NodeCommands,
   type NodeTypeName,
@@ -8,7 +9,9 @@ import {
   UsageError,
 } from '@mycelium/component'
 import {
+  acceptLosses,
   type CommandContext,
+  isAsked,
   localNodeOf,
   type NodeOptions,
   pathsOf,
@@ -24,6 +27,7 @@ import {
   summarizeSecrets,
 } from '@mycelium/component/core'
 import { nodeTypeLabel } from './node-type-option.ts'
+import { describeLossesWithout } from './planned-losses.ts'
 import { runCommand } from './run-command.ts'
 
 interface InitOptions extends NodeOptions {
@@ -42,6 +46,7 @@ interface JoinOptions extends NodeOptions {
 
 interface RevokeOptions extends NodeOptions {
   readonly reason: 'left' | 'removed' | 'compromised'
+  readonly yes?: boolean
 }
 
 interface BackupOptions extends NodeOptions {
@@ -99,6 +104,10 @@ const UNSEALED_VALUES =
   'It could read all kv values, and the user data of VMs that an older release has created. ' +
   'Change any password or key in them.'
 
+/** How long the list of losses may take: before a question, and beside the revocation. */
+const LOSSES_MS = { asked: 8_000, unasked: 2_000 } as const
+const LOSSES_UNKNOWN = 'the network cannot tell now whether guests or the majority need that node'
+
 export async function revoke(
   options: RevokeOptions,
   context: CommandContext,
@@ -107,9 +116,19 @@ export async function revoke(
   const { members } = await runCommand('nodes', {}, options, context)
   const node = resolveNodeName(args[0] ?? '', namesOfNodes(members))
   const input = { node, reason: options.reason }
+  // Nothing is gained by keeping a compromised node, so it is revoked at once.
+  const asks = isAsked(options, context) && options.reason !== 'compromised'
+  const init = { ...options, limitMs: asks ? LOSSES_MS.asked : LOSSES_MS.unasked }
+  const member = members.find((one) => one.node === node)
+  // What an unreachable node held is lost already.
+  const planned =
+    member && member.state !== 'away' ? describeLossesWithout(member, init, context) : []
+  if (asks && !(await acceptLosses((await planned) ?? [LOSSES_UNKNOWN], options, context)))
+    return EXIT_CONFLICT
   const losses = await runCommand('revoke', input, options, context)
+  if (!asks) await acceptLosses((await planned) ?? [], { yes: true }, context)
   // An unknown node is not an error: this node may never have met it.
-  const wasKnown = members.some((member) => member.node === node)
+  const wasKnown = member !== undefined
   context.result('mycelium.revoke/1', { ...input, wasKnown, ...losses }, () => [
     wasKnown
       ? `${node} is no longer a member`

@@ -4,6 +4,7 @@ import {
   addPlaceOptions,
   integer,
   printVerbatim,
+  yesOption,
 } from '@mycelium/component/cli'
 import { addMachineAnswers } from '@mycelium/setup/component'
 import { Option } from 'commander'
@@ -72,7 +73,8 @@ const addRevoke: AddCommand = (program, act) => {
         )
           .choices(['left', 'removed', 'compromised'])
           .default('removed'),
-      ),
+      )
+      .addOption(yesOption('do not ask if guests or the majority need that node')),
   ).action(lazy(act, 'revoke'))
 }
 

@@ -8,7 +8,8 @@ export const RESTART = 'restart'
 export const guestIdOf = (name: string): string => `vm/${name}`
 export const volumeIdOf = (name: string): string => `vm-volume/${name}`
 
-export function dutiesOf(survey: VmSurvey, { node, state, getsNewId }: Departure): readonly Duty[] {
+export function dutiesOf(survey: VmSurvey, departure: Departure): readonly Duty[] {
+  const { node, state, getsNewId, isSudden = false } = departure
   const { vm, active } = survey
   const isHost = vm.hosts.includes(node) || active === node
   // A new id does not inherit a host's disk, and only a running VM has moved its own elsewhere.
@@ -16,7 +17,7 @@ export function dutiesOf(survey: VmSurvey, { node, state, getsNewId }: Departure
   const forGood = isHost && (state === 'for-good' || isDiskLeft) ? forGoodDuties(survey, node) : []
   if (vm.isStopped) return forGood
   return [
-    ...(isHost ? [...guestDuties(survey, node), ...standbyDuties(survey)] : []),
+    ...(isHost ? [...guestDuties(survey, node, isSudden), ...standbyDuties(survey)] : []),
     ...forGood,
     ...volumeDuties(survey),
     ...gatewayDuties(survey, node),
@@ -25,10 +26,11 @@ export function dutiesOf(survey: VmSurvey, { node, state, getsNewId }: Departure
 
 const nodesOf = ({ others }: VmSurvey): readonly string[] => others.map(({ node }) => node)
 
-function guestDuties(survey: VmSurvey, node: string): readonly Duty[] {
+function guestDuties(survey: VmSurvey, node: string, isSudden: boolean): readonly Duty[] {
   const { vm, active } = survey
   const { name, survive, conversion } = vm
-  const candidates = nodesOf(survey)
+  // Without a move, only a standby that has its memory can go on.
+  const candidates = isSudden && survive === undefined ? survey.inSync : nodesOf(survey)
   const fix = `add a machine that can host it; mycelium vm show ${name} says which cannot`
   const guest: Duty = {
     holders: active ? [active] : [],

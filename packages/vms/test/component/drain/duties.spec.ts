@@ -17,6 +17,7 @@ interface Case {
   readonly replicas?: string
   readonly state?: DrainState
   readonly getsNewId?: true
+  readonly isSudden?: true
 }
 
 /** Returns each duty that `a` leaves short as `LOSS HOLDERS/NEEDED CANDIDATES`. */
@@ -34,9 +35,17 @@ function shortWithoutA({ inSync = 'ab', others = 'b', ...given }: Case): string[
     volume: copies.length > 0 ? { copies, copiesWanted: copies.length } : undefined,
   }
   const [node = '' as NodeId] = nodes('a')
-  const { state = 'maintenance', getsNewId = false } = given
+  const { state = 'maintenance', getsNewId = false, isSudden = false } = given
   const rest = (ids: readonly string[]): string => [...new Set(ids)].join('').replace(node, '')
-  return dutiesOf(survey, { node, state, getsNewId, scope: 'network', accepted: [], moved: [] })
+  return dutiesOf(survey, {
+    node,
+    state,
+    getsNewId,
+    isSudden,
+    scope: 'network',
+    accepted: [],
+    moved: [],
+  })
     .filter(({ holders, needed }) => rest(holders).length < needed)
     .map((one) =>
       `${one.loss.name} ${rest(one.holders)}/${one.needed} ${rest(one.candidates)}`.trim(),
@@ -45,6 +54,8 @@ function shortWithoutA({ inSync = 'ab', others = 'b', ...given }: Case): string[
 
 it.each<[string, Case, string[]]>([
   ['one of two machines', {}, ['guest /1 b', 'standby b/2 b']],
+  ['all of a sudden, with a standby', { isSudden: true }, ['guest /1 b', 'standby b/2 b']],
+  ['all of a sudden, alone', { isSudden: true, inSync: 'a', vm: { backups: 0 } }, ['guest /1']],
   ['one of three', { others: 'bc' }, ['guest /1 bc', 'standby b/2 bc']],
   ['nothing once it has moved', { others: 'bc', inSync: 'bca' }, []],
   ['a guest between two hosts', { inSync: '', vm: { backups: 0 } }, ['guest /1 b']],

@@ -1,0 +1,20 @@
+import { clientOf } from '@mycelium/component'
+import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import { MACHINE_COMMANDS } from '@mycelium/management/component'
+
+/**
+ * Describes what the network loses without a node. It never rejects, and has no result after
+ * `limitMs`, because a revocation must also work without a majority.
+ */
+export async function describeLossesWithout(
+  { node, name = node }: { readonly node: string; readonly name?: string | undefined },
+  { limitMs, ...options }: NodeOptions & { readonly limitMs: number },
+  context: CommandContext,
+): Promise<string[] | undefined> {
+  const signal = AbortSignal.any([context.signal, AbortSignal.timeout(limitMs)])
+  const init = { paths: pathsOf(options), signal }
+  return await clientOf(MACHINE_COMMANDS)('machines.losses', { node }, init).then(
+    ({ losses }) => losses.map(({ message }) => `without ${name}, ${message}`),
+    () => undefined,
+  )
+}
