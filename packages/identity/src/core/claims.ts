@@ -60,6 +60,7 @@ export function takeFoundations(
 ): readonly Uint8Array[] | undefined {
   if (init.before + facts.length > FOUNDATION_FACTS_MAX) return undefined
   return facts.flatMap((fact) => {
+    if (init.membership.state.noteRevocation?.(fact)) return []
     const verdict = init.membership.state.add(fact, init.unix)
     return 'released' in verdict ? [fact, ...verdict.released] : []
   })

@@ -1,12 +1,13 @@
 /** An `isolation-rotated` fact that counts. */
 import { areEqual } from '../wire.ts'
 import { hexOf } from './authority-rules.ts'
+import { fullCertificatesSerial, isSclerotium } from './certificate.ts'
 import { compareBytes } from './fields.ts'
 import type { FactRecord } from './fact-record.ts'
 import type { Foundation } from './foundations.ts'
 import type { SignedRotation } from './key-chain.ts'
 import { type Mandate, permitFor } from './quorum-policy.ts'
-import type { Fact, UnixSeconds } from './model.ts'
+import type { Certificate, Fact, UnixSeconds } from './model.ts'
 
 interface IsolationRotation {
   /** Its index in the mandate's permits, which takes precedence over the issuer's timestamp. */
@@ -83,6 +84,13 @@ export class FactView {
       case 'authority-removed':
         return // see authority-rules.ts
     }
+  }
+
+  /** Returns the envelope of a fact that revokes the certificate or its node. */
+  revocationOf({ subject, serial, nodeType }: Certificate): Uint8Array | undefined {
+    const serials = isSclerotium(nodeType) ? [serial, fullCertificatesSerial(subject)] : [serial]
+    const ofSerials = serials.flatMap((one) => this.revokedSerials.get(hexOf(one)) ?? [])
+    return this.revokedNodes.get(hexOf(subject)) ?? ofSerials[0]
   }
 
   /**

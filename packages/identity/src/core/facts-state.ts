@@ -22,7 +22,6 @@ import {
   slotOf,
   type Authorities,
 } from './authority-rules.ts'
-import { fullCertificatesSerial, isSclerotium } from './certificate.ts'
 import { verifyCertificate } from './certificate-check.ts'
 import { readFact, readRotation, type FactContext, type FactRecord } from './fact-record.ts'
 import { missingFrom, vectorOf } from './fact-vector.ts'
@@ -40,6 +39,8 @@ import type {
   NetworkStateDeps,
   NetworkStateInit,
 } from './network-state.ts'
+
+const REVOCATIONS = ['node-revoked', 'certificate-revoked']
 
 const NETWORK_STATE_INIT: Shape<NetworkStateInit> = {
   genesis: 'bytes',
@@ -80,6 +81,8 @@ export class FactNetworkState implements MandatedState {
   /** The decoded keys of `#authorities`. A node reads them many times a second. */
   #authorityKeys: { readonly of: object; readonly keys: readonly Uint8Array[] } | undefined
   #view = new FactView()
+  /** The last revocation that a handshake has shown. It has no other effect, and is not stored. */
+  #shown = new FactView()
   #rotations: readonly KeyRotation[] | undefined
   /** A lower bound on the next expiry of a fact. */
   #nextExpiry = Infinity
@@ -186,11 +189,19 @@ export class FactNetworkState implements MandatedState {
     return this.#view.revokedSerials.has(hexOf(serial))
   }
 
-  revocationOf({ subject, serial, nodeType }: Certificate): Uint8Array | undefined {
-    const { revokedNodes, revokedSerials } = this.#view
-    const serials = isSclerotium(nodeType) ? [serial, fullCertificatesSerial(subject)] : [serial]
-    const ofSerials = serials.flatMap((one) => revokedSerials.get(hexOf(one)) ?? [])
-    return revokedNodes.get(hexOf(subject)) ?? ofSerials[0]
+  revocationOf(certificate: Certificate): Uint8Array | undefined {
+    return this.#view.revocationOf(certificate) ?? this.#shown.revocationOf(certificate)
+  }
+
+  noteRevocation(envelope: Uint8Array): boolean {
+    const id = hexOf(this.#crypto.sha256(envelope))
+    const record = this.#kept.get(id) ?? readFact(this.#context(false), id, envelope)
+    if (typeof record === 'string' || !REVOCATIONS.includes(record.fact.statement.kind))
+      return false
+    if (!this.#counts(record)) return true
+    this.#shown = new FactView()
+    this.#shown.take(record, false)
+    return true
   }
 
   isTokenSpent(tokenId: Uint8Array): boolean {

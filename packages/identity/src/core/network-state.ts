@@ -52,6 +52,11 @@ export interface NetworkState {
   isCertificateRevoked(serial: Uint8Array): boolean
   /** Returns the envelope of a fact that revokes the certificate or its node, if there is one. */
   revocationOf?(certificate: Certificate): Uint8Array | undefined
+  /**
+   * Lets {@link revocationOf} know a revocation if it would count, without adding it. So a node
+   * learns of its own. Returns false if the envelope is no revocation.
+   */
+  noteRevocation?(envelope: Uint8Array): boolean
   /** Returns true if the token was used or revoked. */
   isTokenSpent(tokenId: Uint8Array): boolean
   /**

@@ -1,5 +1,7 @@
 import { createSeededRandom } from '@mycelium/simulator'
 import { describe, expect, test } from 'vitest'
+import { decodeCertificate } from '../../src/core/certificate.ts'
+import { decodeEnvelope } from '../../src/core/envelope.ts'
 import { decodeMessage, encodeMessage } from '../../src/core/messages.ts'
 import { runPair } from '../kit/handshake-pair.ts'
 import type { PairInit } from '../kit/handshake-pair.ts'
@@ -15,6 +17,10 @@ function pairOf(changes: Partial<PairInit> = {}): PairInit {
   const initiator = createTestMember(network)
   const responder = createTestMember(network)
   return { random: random.fork('nonces'), initiator, responder, ...changes }
+}
+
+function hasProof({ membership: { state, certificate } }: TestMember): boolean {
+  return state.revocationOf?.(decodeCertificate(decodeEnvelope(certificate).body)) !== undefined
 }
 
 describe('two members', () => {
@@ -216,10 +222,8 @@ describe('the handshake refuses', () => {
       expect(refusal(result.responder)).toBe('by self: revoked')
       expect(refusal(result.initiator)).toBe('by peer: revoked')
     }
-    // Each has got the signed fact about itself, and no other.
-    expect(node.membership.state.isNodeRevoked(node.signer.publicKey)).toBe(true)
-    expect(node.membership.state.isCertificateRevoked(serial)).toBe(false)
-    expect(holder.membership.state.isCertificateRevoked(serial)).toBe(true)
+    expect([node, holder].map(hasProof)).toEqual([true, true])
+    expect(node.membership.state.isNodeRevoked(node.signer.publicKey)).toBe(false)
   })
 
   test('a revoked node, with a proof even if it does not know the authority that revoked it', () => {
@@ -229,7 +233,21 @@ describe('the handshake refuses', () => {
     ours.issueFact({ kind: 'authority-added', node: by.publicKey })
     ours.issueFact({ kind: 'node-revoked', node, reason: 'removed' }, { by })
     runPair(pairOf({ initiator, responder: createTestMember(ours) }))
-    expect(initiator.membership.state.isNodeRevoked(node)).toBe(true)
+    expect(hasProof(initiator)).toBe(true)
+  })
+
+  test('a node without any proof, if no authority has signed its revocation', () => {
+    const ours = createTestNetwork(random.fork('forged'))
+    const [initiator, responder] = [createTestMember(ours), createTestMember(ours)]
+    const statement = {
+      kind: 'node-revoked',
+      node: initiator.signer.publicKey,
+      reason: 'removed',
+    } as const
+    const forged = ours.issueFact(statement, { by: responder.signer })
+    const membership = { ...responder.membership, foundations: () => [forged] }
+    runPair(pairOf({ initiator, responder: { ...responder, membership } }))
+    expect(hasProof(initiator)).toBe(false)
   })
 
   test('a node that the responder knows to have misbehaved', () => {
