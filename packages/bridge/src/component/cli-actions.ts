@@ -83,6 +83,8 @@ const unexport: Action = async (options, context) => {
 
 const unimport: Action = async (options, context) => {
   const { bridge, subject: name } = options
+  // A node that cannot answer at all must cause an error, and no warning about its backups.
+  await run('bridge.backups', {}, via(options, context))
   await checkAccepted(await ownLosses(options, context, name), options, context)
   const result = await run('bridge.unimport', { bridge, name }, via(options, context))
   return [result, [`${name} of ${bridge} is no longer imported.`]]

@@ -18,14 +18,21 @@ const canCatchUp = ({ state }: Copy): boolean => state !== 'full' && state !== '
 export async function volumeDuties(
   members: Pick<Members, 'serving' | 'describe' | 'measure' | 'trust'>,
   volumes: readonly VolumeView[],
-  { node, state }: Departure,
+  { node, state, isSudden }: Departure,
   signal: AbortSignal,
 ): Promise<Duty[]> {
   const stored = volumes.filter(({ copies }) => nodesOf(copies).includes(node))
   // The owner of a volume says what its own users need.
   const isFree = ({ belongsTo }: VolumeView): boolean => belongsTo === undefined
   const mounts = volumes.filter((one) => isFree(one) && one.usedOn === node).map(mountDuty)
-  if (state !== 'for-good') return [...mounts, ...stored.filter(isFree).map(serviceDuty)]
+  // After a sudden departure, replicas catch up only from another one that is in sync.
+  const lacksSource = ({ holders }: Duty): boolean =>
+    isSudden === true && holders.every((one) => one === node)
+  const services = stored
+    .filter(isFree)
+    .map(serviceDuty)
+    .map((duty) => (lacksSource(duty) ? { ...duty, candidates: [] } : duty))
+  if (state !== 'for-good') return [...mounts, ...services]
   const open = members.describe(members.serving).filter(({ takesCopies }) => takesCopies)
   const measured =
     stored.length > 0 ? await members.measure(open.slice(0, MEASURED_MAX), signal) : []

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { VolumeView } from '../../src/component/commands.ts'
-import { replicasAtShutdown } from '../../src/component/drain.ts'
+import { replicasAtShutdown, volumeDuties } from '../../src/component/drain.ts'
 
 it.each([
   [['in-sync', 'in-sync'], ['a', 'b'], {}],
@@ -12,4 +12,16 @@ it.each([
   const copies = states.map((state, index) => ({ node: 'ab'[index], state }))
   const volumes = [{ name: 'data', copies }] as VolumeView[]
   expect(replicasAtShutdown(volumes, nodes)).toEqual({ waits: [], problems: [], ...progress })
+})
+
+it.each([
+  [false, ['a', 'b']],
+  [true, []],
+])('a stale replica cannot replace one that goes all of a sudden: %s', async (isSudden, able) => {
+  const states = { a: 'in-sync', b: 'stale' }
+  const copies = Object.entries(states).map(([node, state]) => ({ node, state, isReached: true }))
+  const volumes = [{ name: 'data', copies, copiesMin: 1, copiesWanted: 2 }] as VolumeView[]
+  const departure = { node: 'a', state: 'maintenance', isSudden } as never
+  const duties = await volumeDuties({} as never, volumes, departure, new AbortController().signal)
+  expect(duties).toMatchObject([{ holders: ['a'], candidates: able }])
 })

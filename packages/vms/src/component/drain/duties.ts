@@ -5,6 +5,9 @@ import type { VmSurvey } from './survey.ts'
 /** The name of the loss that a guest on a volume boots again when it moves. */
 export const RESTART = 'restart'
 
+/** Nobody can catch up once the last current copy has gone. Without an id, no other duty helps. */
+const NO_SOURCE = { candidates: [], id: undefined } as const
+
 export const guestIdOf = (name: string): string => `vm/${name}`
 export const volumeIdOf = (name: string): string => `vm-volume/${name}`
 
@@ -15,11 +18,12 @@ export function dutiesOf(survey: VmSurvey, departure: Departure): readonly Duty[
   // A new id does not inherit a host's disk, and only a running VM has moved its own elsewhere.
   const isDiskLeft = getsNewId === true && vm.isStopped && vm.disk !== undefined
   const forGood = isHost && (state === 'for-good' || isDiskLeft) ? forGoodDuties(survey, node) : []
-  if (vm.isStopped) return forGood
+  if (vm.isStopped)
+    return isSudden && survey.inSync.includes(node) ? stoppedDiskDuties(survey) : forGood
   return [
     ...(isHost ? [...guestDuties(survey, node, isSudden), ...standbyDuties(survey)] : []),
     ...forGood,
-    ...volumeDuties(survey),
+    ...volumeDuties(survey, isSudden),
     ...gatewayDuties(survey, node),
   ]
 }
@@ -78,7 +82,7 @@ function standbyDuties(survey: VmSurvey): readonly Duty[] {
   ]
 }
 
-function volumeDuties(survey: VmSurvey): readonly Duty[] {
+function volumeDuties(survey: VmSurvey, isSudden: boolean): readonly Duty[] {
   const { vm, volume } = survey
   if (volume === undefined) return []
   const reached = volume.copies.filter(({ isReached, isMissing }) => isReached && !isMissing)
@@ -89,9 +93,20 @@ function volumeDuties(survey: VmSurvey): readonly Duty[] {
     id: volumeIdOf(vm.name),
   }
   return [
-    { ...duty, needed: 1, loss: { name: 'guest', message: `${vm.name} stops` } },
+    {
+      ...duty,
+      ...(isSudden && NO_SOURCE),
+      needed: 1,
+      loss: { name: 'guest', message: `${vm.name} stops` },
+    },
     ...(vm.backups > 0 ? [{ ...duty, needed: 2, loss: standbyLoss(survey) }] : []),
   ]
+}
+
+function stoppedDiskDuties({ vm, inSync }: VmSurvey): readonly Duty[] {
+  if (!vm.disk) return []
+  const loss = { name: 'data', message: `the disk of ${vm.name} is lost` }
+  return [{ ...NO_SOURCE, holders: inSync, needed: 1, waitsFor: '', loss }]
 }
 
 function gatewayDuties(survey: VmSurvey, node: string): readonly Duty[] {

@@ -56,6 +56,16 @@ it.each<[string, Case, string[]]>([
   ['one of two machines', {}, ['guest /1 b', 'standby b/2 b']],
   ['all of a sudden, with a standby', { isSudden: true }, ['guest /1 b', 'standby b/2 b']],
   ['all of a sudden, alone', { isSudden: true, inSync: 'a', vm: { backups: 0 } }, ['guest /1']],
+  [
+    'all of a sudden, with the only disk of a stopped VM',
+    { isSudden: true, inSync: 'a', vm: { ...DISK, isStopped: true } },
+    ['data /1'],
+  ],
+  [
+    'all of a sudden, with the only replica',
+    { isSudden: true, inSync: 'b', replicas: 'a', vm: { backups: 0 } },
+    ['guest /1'],
+  ],
   ['one of three', { others: 'bc' }, ['guest /1 bc', 'standby b/2 bc']],
   ['nothing once it has moved', { others: 'bc', inSync: 'bca' }, []],
   ['a guest between two hosts', { inSync: '', vm: { backups: 0 } }, ['guest /1 b']],
