@@ -17,7 +17,7 @@ async function typeAtTerminal(words: readonly string[], keys: string) {
   return { exitCode: child.exitCode, said }
 }
 
-it('revoke at a terminal names the loss of the majority, and goes on only after a yes', async () => {
+it('revoke at a terminal names the loss of the majority, and asks', async () => {
   await using place = new Place()
   const [ann, bob] = [new Machine(place, 'ann'), new Machine(place, 'bob')]
   await ann.found()

@@ -27,7 +27,7 @@ export interface Departure {
   readonly moved: readonly string[]
   /** True if the machine returns under a new id, and so keeps only what components `inherit`. */
   readonly getsNewId?: boolean
-  /** True if it goes without a drain, so that only those are candidates who take over by themselves. */
+  /** True if it goes without a drain. A candidate must then take over by itself. */
   readonly isSudden?: boolean
 }
 

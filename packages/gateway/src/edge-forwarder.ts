@@ -29,7 +29,7 @@ export interface EdgeForwarderDeps {
   readonly clock: Clock
   /** Gets the clients' Ethernet frames for one port. */
   readonly deliver: (port: number, frames: readonly Uint8Array[]) => void
-  /** Is called if the interface has gone down, or the rule is gone for good. The forwarder is then of no more use. */
+  /** Is called if its interface or its rule is gone for good. It is then of no more use. */
   readonly lost: (error: Error) => void
 }
 

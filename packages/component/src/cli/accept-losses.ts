@@ -1,13 +1,11 @@
 import type { CommandContext } from './context.ts'
 import { confirm } from './prompt.ts'
 
-interface Consent {
-  /** True if the user has given `--yes`. */
-  readonly yes?: boolean | undefined
-}
-
 /** Returns true if {@link acceptLosses} would ask. */
-export function isAsked({ yes }: Consent, { isLive }: Pick<CommandContext, 'isLive'>): boolean {
+export function isAsked(
+  { yes }: { readonly yes?: boolean | undefined },
+  { isLive }: Pick<CommandContext, 'isLive'>,
+): boolean {
   return yes !== true && isLive && process.stdin.isTTY
 }
 
@@ -17,7 +15,7 @@ export function isAsked({ yes }: Consent, { isLive }: Pick<CommandContext, 'isLi
  */
 export async function acceptLosses(
   losses: readonly string[],
-  consent: Consent,
+  consent: { readonly yes?: boolean | undefined },
   context: Pick<CommandContext, 'isLive' | 'note' | 'signal'>,
 ): Promise<boolean> {
   for (const loss of losses) context.note(`warning: ${loss}`)

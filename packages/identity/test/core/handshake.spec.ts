@@ -226,7 +226,7 @@ describe('the handshake refuses', () => {
     expect(node.membership.state.isNodeRevoked(node.signer.publicKey)).toBe(false)
   })
 
-  test('a revoked node, with a proof even if it does not know the authority that revoked it', () => {
+  test('a revoked node, with a proof even if it does not know who revoked it', () => {
     const ours = createTestNetwork(random.fork('later authority'))
     const [initiator, by] = [createTestMember(ours), ours.newSigner()]
     const node = initiator.signer.publicKey

@@ -61,6 +61,7 @@ import { createNodeFabric } from './node-fabric.ts'
 import { createReleases } from './releases.ts'
 import { scoresBy } from './trust-scores.ts'
 import { DaemonView, type Running, type ViewedNode } from './view.ts'
+import { watchRevocation } from './watch-revocation.ts'
 
 export interface DaemonDeps extends DaemonConfigurationDeps {
   /** @default the machine's clock, which includes time spent in suspend */
@@ -413,19 +414,14 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     })
     membership.addEventListener('member:proven', ({ detail: { node, nodeType, roles } }) => {
       this.seen.set(node, { nodeType, roles })
-      this.#revocation.accepted(node)
     })
     membership.addEventListener('member:revoked', ({ detail: { node, reason } }) => {
       if (node === undefined) return
       // A leaving node is waiting for the response. The membership disconnects it afterwards.
       if (node !== membership.node && reason !== 'left') fabric.drop(node, 'revoked')
     })
-    membership.addEventListener('member:refused', ({ detail: { reason, isByPeer, node } }) => {
-      const { network } = isByPeer && reason === 'revoked' ? membership.status() : {}
-      if (network) {
-        const hasFact = membership.state?.revocationOf?.(network.certificate) !== undefined
-        this.#revocation.refused({ by: node, hasFact, authorities: network.authorities })
-      }
+    watchRevocation(membership, this.#revocation)
+    membership.addEventListener('member:refused', ({ detail: { reason } }) => {
       this.refusals.set(reason, (this.refusals.get(reason) ?? 0) + 1)
     })
   }
