@@ -21,7 +21,7 @@ export interface Health {
   readonly failing: readonly { readonly name: string; readonly message: string }[]
   /** The other nodes that it reaches. */
   readonly reached: readonly string[]
-  /** Those of the nodes that it reached before a try, which have been revoked since. */
+  /** The nodes that it reached before a try, and that have been revoked since. */
   readonly revoked?: readonly string[]
   /** True if the network's shared state has responded since the daemon started. */
   readonly hasNetwork: boolean
