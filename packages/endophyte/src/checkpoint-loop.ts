@@ -9,7 +9,7 @@ import {
   type RamPrimary,
   type StandbyBase,
 } from '@mycelium/ram'
-import { PRECOPY_ROUNDS_MAX, SMALL_UPLOAD_PAGES_MAX } from './constants.ts'
+import { PRECOPY_ROUNDS_MAX } from './constants.ts'
 import { checkpointCostOf } from './core/delay-meter.ts'
 import { CpuWaits } from './cpu-waits.ts'
 import type { CapturedLines } from './core/output-gate.ts'
@@ -337,8 +337,8 @@ export class CheckpointLoop {
   /** References are found in whole pages, so a packed message is compressed after that. */
   #compress(primary: RamPrimary, compression: Compression | undefined): void {
     if (compression === undefined) return
-    const isSmall = primary.stats().waitingPages <= SMALL_UPLOAD_PAGES_MAX
-    const isWanted = compression !== 'none' || (isSmall && this.budget.hasUpload)
+    const isWanted =
+      compression !== 'none' || this.budget.hasCompressibleUpload(primary.stats().waitingPages)
     primary.setCompression(this.#disk?.compress(isWanted) ? 'none' : compression)
   }
 

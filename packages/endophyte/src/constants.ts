@@ -60,12 +60,6 @@ export const POLL_SHARE_MAX: number = 1 / 8
 /** The smallest change of throttle intensity that emits a `pacing` event. */
 export const INTENSITY_STEP = 0.05
 
-/**
- * An upload's packed checkpoints are compressed up to this size on any link. A fifth of such a one
- * is the guest kernel's bookkeeping, which compresses well. A larger one would take too long.
- */
-export const SMALL_UPLOAD_PAGES_MAX = 1_024
-
 /** The default target delay, by the latency profile of a guest's standbys, and its bounds. */
 export const MAX_DELAY_MS = { low: 250, medium: 1_000, high: 4_000 } as const
 export const MAX_DELAY_RANGE = [50, 60_000] as const

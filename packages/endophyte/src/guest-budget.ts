@@ -5,7 +5,7 @@ import { ClientWatch } from './core/client-watch.ts'
 import { causeOf, type CheckpointCost, DelayMeter } from './core/delay-meter.ts'
 import { FrameQueue } from './core/frame-queue.ts'
 import { type BudgetFacts, cycleMsOf, OpenCheckpoint } from './core/open-checkpoint.ts'
-import { TRANSFER_BYTES_MIN } from './core/transfer-detector.ts'
+import { isCompressibleUpload } from './core/transfer-detector.ts'
 import type { DiskBudget } from './disk/served-disk.ts'
 import type { ReplicationDelay, VmConfig } from './host-types.ts'
 
@@ -109,9 +109,9 @@ export class GuestBudget implements DiskBudget {
     return this.#deps.clock.now() < this.#linkLimitedUntil
   }
 
-  /** True if the last captured checkpoint holds a part of an upload. */
-  get hasUpload(): boolean {
-    return this.#open.capturedFrameBytes >= TRANSFER_BYTES_MIN
+  /** Returns whether the last captured checkpoint, of this size, is an upload's and compresses. */
+  hasCompressibleUpload(pages: number): boolean {
+    return isCompressibleUpload(this.#open.capturedFrameBytes, pages * PAGE_BYTES)
   }
 
   /** Passes incoming frames to the guest, now or with a later checkpoint. */

@@ -141,6 +141,21 @@ describe('a packer', () => {
     expect(await pass(chunkOf(text))).toBeLessThan(0.6)
     expect(await pass(randomBytes(RUN))).toBe(1)
   })
+
+  test('stops compressing for a while only after several large messages in vain', async () => {
+    const { packer, pass } = connect()
+    packer.isCompressing = true
+    const [noise, text] = [randomBytes(2 * RUN), Buffer.from(randomBytes(RUN).toString('hex'))]
+    for (let round = 0; round < 2; round++) {
+      await pass(noise)
+      expect(await pass(text)).toBeLessThan(0.6)
+    }
+    for (let count = 0; count < 40; count++) await pass(noise)
+    let skipped = 0
+    while ((await pass(text)) === 1) skipped++
+    expect(skipped).toBeGreaterThan(8)
+    expect(skipped).toBeLessThanOrEqual(16)
+  })
 })
 
 describe('an unpacker', () => {

@@ -27,6 +27,20 @@ export const BUSY_CHECKPOINTS: number = 8
 /** The size of a large window. */
 export const WINDOW_BYTES_MIN: number = 512 * 1024
 
+/** An upload's own bytes fill twice their size: as socket buffers, and as a file. */
+const UPLOAD_COPIES = 2
+/** A larger checkpoint would take too long to compress. */
+const COMPRESSED_BYTES_MAX = 16 * 2 ** 20
+
+/**
+ * Returns whether a checkpoint with these incoming frames is worth compressing on any link. It is
+ * if a third of its pages are not the upload itself, but bookkeeping, which compresses well.
+ */
+export function isCompressibleUpload(frameBytes: number, pageBytes: number): boolean {
+  if (frameBytes < TRANSFER_BYTES_MIN || pageBytes > COMPRESSED_BYTES_MAX) return false
+  return pageBytes >= 1.5 * UPLOAD_COPIES * frameBytes
+}
+
 export class TransferDetector {
   #bytes = 0
   #bytesBefore = 0

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import {
   BUSY_CHECKPOINTS,
+  isCompressibleUpload,
   TRANSFER_BYTES_MIN,
   TransferDetector,
   WINDOW_BYTES_MIN,
@@ -50,4 +51,14 @@ test('a large window ends at a gap in any guest', () => {
   detector.idled()
   detector.carried(WINDOW_BYTES_MIN, 200)
   expect(detector.checkpointAt(last)).toBe(205)
+})
+
+test.each([
+  ['a small window', 64, 1_500, true],
+  ['a window through a proxy that decrypts it', 1_000, 6_000, true],
+  ['a large window and its file', 1_500, 3_600, false],
+  ['a request', 1, 1_500, false],
+  ['a window beside a writer of much memory', 64, 40_000, false],
+])('the checkpoint of %s, %i of %i KiB, is compressed: %s', (_, frames, pages, isCompressed) => {
+  expect(isCompressibleUpload(frames * 1_024, pages * 1_024)).toBe(isCompressed)
 })

@@ -19,9 +19,12 @@ const LARGE_BYTES = CHUNK_BYTES_MAX / 2
 const BUSY_BYTES_MIN = 4 * 2 ** 20
 /** A shorter message is not worth a call of the compressor. */
 const COMPRESSED_BYTES_MIN = 1_024
-/** After a large message that shrinks by less than this part, some are not even tried. */
+/**
+ * After a large message that shrinks by less than this part, some are not even tried. Their number
+ * doubles with each such message in a row, because one may hold only a run of encrypted pages.
+ */
 const SAVING_MIN = 0.05
-const SKIPPED_MESSAGES = 16
+const SKIPPED_MESSAGES_MAX = 16
 
 const NOTHING = new Uint8Array()
 
@@ -51,7 +54,8 @@ class ChannelPacker implements Packer {
   #hasBase = false
   /** When the window may be freed. Undefined if it is empty. */
   #windowUntil: MonotonicMs | undefined
-  #skippedMessages = 0
+  /** The large messages that are still to be skipped, and those after the next failure. */
+  #skips = { left: 0, next: 0 }
   /** When the present interval began, and the bytes that were sent until then. */
   #interval: { readonly since: MonotonicMs; readonly sentBytes: number }
 
@@ -154,10 +158,13 @@ class ChannelPacker implements Packer {
     const { byteLength: bodyBytes } = body
     if (!this.isCompressing || bodyBytes < COMPRESSED_BYTES_MIN) return undefined
     const isLarge = bodyBytes >= LARGE_BYTES
-    if (isLarge && this.#skippedMessages-- > 0) return undefined
+    if (isLarge && this.#skips.left-- > 0) return undefined
     const bytes = await compress(body, PACKED_HEAD_BYTES)
     const hasPaid = bytes !== undefined && bytes.byteLength <= bodyBytes * (1 - SAVING_MIN)
-    if (isLarge) this.#skippedMessages = hasPaid ? 0 : SKIPPED_MESSAGES
+    if (isLarge) {
+      const left = hasPaid ? 0 : this.#skips.next
+      this.#skips = { left, next: hasPaid ? 0 : Math.min(2 * left || 1, SKIPPED_MESSAGES_MAX) }
+    }
     return bytes && { bytes, bodyBytes }
   }
 
