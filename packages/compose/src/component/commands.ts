@@ -236,7 +236,14 @@ export const PROJECT_COMMANDS = {
     waitsFor: 'the guests of the projects to answer',
     // The command may be silent while it waits for an unresponsive engine.
     silenceMs: 60_000,
-    input: z.lazy(() => z.object({ name: name.optional(), withUsage: z.boolean().optional() })),
+    input: z.lazy(() =>
+      z.object({
+        name: name.optional(),
+        withUsage: z.boolean().optional(),
+        /** If true, a full node first waits for the services of the named project to start. */
+        awaitsBoot: z.boolean().optional(),
+      }),
+    ),
     output: z.lazy(() =>
       z.object({
         projects: z.array(project),

@@ -24,7 +24,7 @@ import { findGuest, type FindOptions, halfRemoved, isolatedNote } from './guest.
 import { offeredHealth, offeredRestarts } from './health-offers.ts'
 import { describeSite, siteOf } from './https/sites.ts'
 import type { ProjectRecord } from './store.ts'
-import { mayGoBack, offeredFacts } from './troubles.ts'
+import { mayGoBack, offeredFacts, probeFindings } from './troubles.ts'
 
 /** The timeout of a summary, which matches how long `status` waits for a component. */
 const SUMMARY_MS_MAX = 2_000
@@ -89,6 +89,7 @@ export async function describe(
       ...failureNote(context, record),
       ...followFindings(record).map(noteOf),
       ...notesOf(record, vm, conditions),
+      ...(runs ? probeFindings(context, record, conditions).map(noteOf) : []),
       ...(vm ? standbyNotes(context, vm) : []),
       ...(vm?.noWayOut ? [vm.noWayOut] : []),
       ...(vm?.updateDue ? [vm.updateDue] : []),
@@ -265,11 +266,6 @@ function notesOf(
     notes.push(`To start it: mycelium start ${name}`)
   else if (vm.state === 'running' && conditions === undefined)
     notes.push(`Its engine does not answer yet. If this persists: mycelium vm console ${name}`)
-  if (record.unused?.length && vm?.state === 'running')
-    notes.push(
-      `Nothing has ever answered at ${record.unused.join(', ')}. If something should, ` +
-        'make its service listen on 0.0.0.0, at the container port that `ports` names.',
-    )
   for (const network of record.lostNetworks ?? [])
     notes.push(`It has lost its place on the private network ${network}. To do: deploy it again.`)
   if (vm?.isIsolated) notes.push(isolatedNote(record))

@@ -101,7 +101,10 @@ export function offeredSigns(directory: Directory, project: string): Signs | und
 }
 
 /** Returns the announcement of what a prober misses, unless it misses nothing. */
-export function unansweredOffer(project: string, unanswered: Unanswered): Offer | undefined {
+export function unansweredOffer(
+  project: string,
+  unanswered: Unanswered & { readonly unprobed: readonly string[] },
+): Offer | undefined {
   const details = bounded({ ...unanswered })
   if (Object.values(details).flat().length === 0) return undefined
   return { service: `${UNANSWERED_PREFIX}${project}`, details }
@@ -109,11 +112,18 @@ export function unansweredOffer(project: string, unanswered: Unanswered): Offer 
 
 /** Returns what any reachable prober misses. */
 export function offeredUnanswered(directory: Directory, project: string): Unanswered {
-  const all = reachedDetails(directory, `${UNANSWERED_PREFIX}${project}`)
-  const merged = (key: keyof Unanswered): string[] => [
-    ...new Set(all.flatMap((details) => details[key] ?? [])),
-  ]
+  const merged = (key: keyof Unanswered): string[] => labelsOf(directory, project, key)
   return { silent: merged('silent'), unheld: merged('unheld'), late: merged('late') }
+}
+
+/** Returns the targets for which a reachable full node knows no prober. */
+export function offeredUnprobed(directory: Directory, project: string): string[] {
+  return labelsOf(directory, project, 'unprobed')
+}
+
+function labelsOf(directory: Directory, project: string, key: string): string[] {
+  const all = reachedDetails(directory, `${UNANSWERED_PREFIX}${project}`)
+  return [...new Set(all.flatMap((details) => details[key] ?? []))]
 }
 
 /** The directory drops all details of an announcement if one of them is too long. */

@@ -2,10 +2,13 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isFullNode, type Offer, ReconcileLoop } from '@mycelium/component'
 import {
+  type Answered,
   FirstAnswers,
   idleServices,
+  isOptional,
   isOwnProxy,
   mustAnswer,
+  type Outage,
   portTargets,
   Silences,
   siteTargets,
@@ -34,15 +37,26 @@ interface Probed {
   offer?: Offer | undefined
 }
 
+/** What a round has shown of this node's targets. */
+interface Known {
+  readonly answered: Answered
+  readonly unused: readonly string[]
+  /** The labels of the other targets, whose entries are kept. */
+  readonly others: readonly string[]
+}
+
 /** The background loop of a full node that probes projects, and publishes what does not answer. */
 export class Prober {
   readonly #context: Context
+  readonly #intervalMs: number
   /** The state of each project, by its id. */
   readonly #probed = new Map<string, Probed>()
   #subnets: readonly string[] = ownSubnets()
 
-  constructor(context: Context) {
+  /** @param intervalMs - the time between two rounds while everything answers */
+  constructor(context: Context, intervalMs: number) {
     this.#context = context
+    this.#intervalMs = intervalMs
   }
 
   get offers(): readonly Offer[] {
@@ -91,21 +105,22 @@ export class Prober {
     const { clock, directory } = this.#context
     const probed = this.#probedOf(record)
     const startedAt = clock.now()
-    const calmMs = untilNextRound(record.id, clock.unixMs())
+    const calmMs = untilNextRound(record.id, clock.unixMs(), this.#intervalMs)
     const vm = await findGuest(this.#context, record, { signal })
     const conditions = offeredHealth(directory, record.name)
     const state = stateOf(record, vm, conditions)
     const isOff = !vm || vm.isIsolated || (vm.state === 'stopped' && !vm.startsAgain)
     const targets = isOff || state === 'stopped' ? [] : targetsOf(record, lan, conditions)
-    // A node that has seen a failure follows it to its end, so that a handover leaves no gap.
-    const own = this.#isProber(vm, targets) || !probed.silences.isEmpty ? targets : []
+    const { own, unprobed } = this.#divide(targets, vm, probed.silences)
     const answers = await Promise.all(own.map(probe))
     const idle = idleServices(conditions)
-    const { answered: before = {}, unused: wasUnused = [] } = record
+    const { answered: before = {}, unused: wasUnused = [], optionalPorts } = record
     const silent = own.filter((_, index) => !answers[index])
     const failed = silent.filter((one) => mustAnswer(one, before, idle))
     const untried = silent.filter((one) => !failed.includes(one) && !(one.label in before))
-    const awaited = untried.filter(({ label }) => !wasUnused.includes(label))
+    const awaited = untried.filter(
+      ({ label }) => !wasUnused.includes(label) && !isOptional(label, optionalPorts),
+    )
     const generation = `${vm?.epoch} ${offeredSigns(directory, record.name)?.startedAt}`
     const isSettled = state === 'running' || state === 'degraded'
     const isChanging = !isSettled || !!record.pending || generation !== probed.generation
@@ -114,18 +129,20 @@ export class Prober {
     const unanswered = probed.silences.note({
       ...round,
       failed: isInFirstDeploy(record) ? [] : failed,
+      hasAnswer: answers.includes(true),
     })
     const first = probed.firstAnswers.note({ ...round, failed: awaited })
-    const outageMs = probed.silences.takeEndedMs()
-    if (outageMs !== undefined && own.length > 0) this.#recordOutage(record, outageMs)
+    const outage = probed.silences.takeEnded()
+    if (outage && own.length > 0) this.#recordOutage(record, outage)
     probed.generation = generation
     probed.offer = unansweredOffer(record.name, {
       ...unanswered,
       late: [...unanswered.late, ...first.late],
+      unprobed,
     })
     probed.dueAt = startedAt + (failed.length + awaited.length > 0 ? RETRY_MS : calmMs)
     // A change may have closed ports that it opens again.
-    if (own.length === 0 || !isSettled || record.pending) return
+    if ((own.length === 0 && targets.length > 0) || !isSettled || record.pending) return
     const answered = own.flatMap((one, index) => {
       const idleThen = answers[index] ? idle : before[one.label]
       return idleThen && !isOwnProxy(one) ? [[one.label, idleThen] as const] : []
@@ -133,37 +150,55 @@ export class Prober {
     const unused = untried
       .map(({ label }) => label)
       .filter((label) => [...wasUnused, ...first.unused].includes(label))
-    await this.#remember(record, { answered: Object.fromEntries(answered), unused }, signal)
+    const others = targets.filter((one) => !own.includes(one)).map(({ label }) => label)
+    await this.#remember(record, { answered: Object.fromEntries(answered), unused, others }, signal)
     if (record.underway) return
     const answering = own.filter((_, index) => answers[index])
     await askForHttp(this.#context, record, { lan, answering }, { signal })
   }
 
   /** Unlike the silence of a takeover or a boot, this includes the start of the services. */
-  #recordOutage({ name }: ProjectRecord, ms: number): void {
-    const waited = `Its clients waited at least ${Math.floor(ms / 1_000)} s.`
+  #recordOutage({ name }: ProjectRecord, { msMin, msMax }: Outage): void {
+    const bound =
+      msMax === undefined
+        ? 'and perhaps much longer, since it was silent when its probes began'
+        : `and its last answer was ${Math.ceil(msMax / 1_000)} s ago`
+    const waited = `Its clients waited at least ${Math.floor(msMin / 1_000)} s, ${bound}.`
     const message = `The project ${name} answers again. ${waited}`
     this.#context.history?.record({ type: 'project.outage', subject: name, message })
   }
 
   /** Stores what has answered, so that the next prober expects the same. */
-  async #remember(
-    record: ProjectRecord,
-    known: Pick<ProjectRecord, 'answered' | 'unused'>,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async #remember(record: ProjectRecord, known: Known, signal: AbortSignal): Promise<void> {
+    const isOthers = (label: string): boolean => known.others.includes(label)
+    const merged = ({ answered = {}, unused = [] }: ProjectRecord) => ({
+      answered: {
+        ...Object.fromEntries(Object.entries(answered).filter(([label]) => isOthers(label))),
+        ...known.answered,
+      },
+      unused: [...unused.filter(isOthers), ...known.unused].sort(),
+    })
     const { answered = {}, unused = [] } = record
-    if (isDeepStrictEqual(known, { answered, unused })) return
-    await this.#context.records.change(record, () => known, { signal })
+    if (isDeepStrictEqual(merged(record), { answered, unused })) return
+    await this.#context.records.change(record, merged, { signal })
   }
 
   /**
-   * True if this node has the lowest id of those on the targets' subnet. The guest's own host
-   * counts only if there is no other.
+   * Returns the targets that this node probes, and the labels of those that no node can. Each goes
+   * to the lowest id on its subnet. The guest's own host counts only if there is no other.
    */
-  #isProber(vm: Vm | undefined, targets: readonly Target[]): boolean {
-    const able = probersOf(this.#context, this.#subnets, targets)
-    return (able.find((node) => node !== vm?.node) ?? able[0]) === this.#context.membership.node
+  #divide(targets: readonly Target[], vm: Vm | undefined, silences: Silences) {
+    const self = this.#context.membership.node
+    const own: Target[] = []
+    const unprobed: string[] = []
+    for (const target of targets) {
+      const able = probersOf(this.#context, this.#subnets, [target])
+      const chosen = able.find((node) => node !== vm?.node) ?? able[0]
+      // A node that has seen a failure follows it to its end, so that a handover leaves no gap.
+      if (chosen === self || (able.includes(self) && silences.has(target.label))) own.push(target)
+      else if (chosen === undefined) unprobed.push(target.label)
+    }
+    return { own, unprobed }
   }
 }
 

@@ -15,7 +15,7 @@ import { withEngine } from './engine-access.ts'
 import type { Follower } from './git/follower.ts'
 import { findGuest } from './guest.ts'
 import { healthOffer, offeredHealth, signsOffer, watchersOf } from './health-offers.ts'
-import { Prober } from './prober.ts'
+import type { Prober } from './prober.ts'
 import type { ProjectRecord } from './store.ts'
 import { hasJustChanged, offeredFacts } from './troubles.ts'
 
@@ -50,10 +50,10 @@ export class Reconciler {
   /** The troubles that the history has been told of, by project id. */
   #changes = new Map<string, TroubleChanges>()
 
-  constructor(context: Context, follower: Follower) {
+  constructor(context: Context, follower: Follower, prober: Prober) {
     this.#context = context
     this.#follower = follower
-    this.#prober = new Prober(context)
+    this.#prober = prober
   }
 
   get offers(): readonly Offer[] {

@@ -34,6 +34,7 @@ import { plan } from './handlers/plan.ts'
 import { certificateAccess, type CertificatesOfProjects } from './https/certificate-access.ts'
 import { findSetting } from './https/sites.ts'
 import { SiteStore } from './https/store.ts'
+import { Prober } from './prober.ts'
 import { PROJECT_KEY } from './secret.ts'
 import { serialPlacer } from './serial/plan.ts'
 import { SerialRelays } from './serial/relays.ts'
@@ -41,6 +42,7 @@ import type { ProjectsConfig } from './settings.ts'
 import { createProjectDisks, type ProjectsOfNode } from './snapshots/project-disks.ts'
 import { ProjectStore } from './store.ts'
 import { surveyProjects } from './survey.ts'
+import { probeFindings } from './troubles.ts'
 import { Reconciler } from './reconciler.ts'
 import { updateFindings } from './updates/describe.ts'
 import { checkUpdates, schedule, scheduleAll } from './updates/handlers.ts'
@@ -57,10 +59,11 @@ type Service = ProjectsOfNode & CertificatesOfProjects
 /** Creates the running component, with its command handlers and its reconciler. */
 export function createProjects(
   deps: ProjectsDeps,
-  { updateChecks, followSeconds, serialDevices }: ProjectsConfig,
+  { updateChecks, followSeconds, probeSeconds, serialDevices }: ProjectsConfig,
 ): Providing<Commands, Service> {
   const context = contextOf(deps)
-  const reconciler = new Reconciler(context, new Follower(context, followSeconds * 1_000))
+  const follower = new Follower(context, followSeconds * 1_000)
+  const reconciler = new Reconciler(context, follower, new Prober(context, probeSeconds * 1_000))
   const stopped = new AbortController()
   const updater = new UpdateReconciler(context, updateChecks, stopped.signal)
   const relays = new SerialRelays(context, serialDevices, stopped.signal)
@@ -85,6 +88,7 @@ export function createProjects(
       ...(isPoll ? [] : context.records.all).flatMap((one) => [
         ...updateFindings(context, one, context.updates.cached),
         ...followFindings(one),
+        ...probeFindings(context, one),
       ]),
     ],
     offers: () => [...reconciler.offers, ...relays.offers],

@@ -11,6 +11,11 @@ const shape = {
   updateChecks: yesOrNo.default(true),
   /** The time between two checks of a repository that a project follows, in seconds. */
   followSeconds: wholeNumber(10, 86_400).default(300),
+  /**
+   * The time between two probes of a project's ports and names, in seconds. A shorter one finds a
+   * failure sooner, but each probe makes an idle guest send checkpoints.
+   */
+  probeSeconds: wholeNumber(5, 35).default(35),
   /** The serial devices of this machine that an admin on the network may give to a project. */
   serialDevices: textList(
     z.string().regex(SERIAL_PATH, 'must be a path such as /dev/ttyUSB0, or in /dev/serial/by-id'),
@@ -22,5 +27,5 @@ export type ProjectsConfig = ConfigOf<typeof shape>
 
 export const PROJECT_SETTINGS: Settings<typeof shape> = {
   shape,
-  sharing: { updateChecks: 'network', followSeconds: 'network' },
+  sharing: { updateChecks: 'network', followSeconds: 'network', probeSeconds: 'network' },
 }

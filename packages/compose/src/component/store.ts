@@ -127,6 +127,8 @@ const schema = z.looseObject({
   answered: z.record(z.string(), z.array(z.string()).readonly()).optional(),
   /** The published ports that have never answered, and that probes no longer wait for. */
   unused: z.array(z.string()).readonly().optional(),
+  /** The published ports and ranges at which nothing need listen, as its labels say. */
+  optionalPorts: z.array(z.string()).optional(),
   /** The published ports that may speak HTTP, with what they have answered. */
   httpCandidates: z.array(candidateSchema).optional().catch(undefined),
 })

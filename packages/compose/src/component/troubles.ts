@@ -1,10 +1,13 @@
 /** Gathers the facts from which the troubles of a project follow. */
+import type { Finding } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { offeredDelay } from '@mycelium/vms'
+import { isOptional, portIn } from '../core/client-view.ts'
 import { valueAt } from '../core/read/outline.ts'
-import { type ProjectFacts, type Trouble, troublesOf } from '../core/troubles.ts'
+import { listed, type ProjectFacts, type Trouble, troublesOf } from '../core/troubles.ts'
 import type { Context, Lan, Vm } from './context.ts'
-import { offeredHealth, offeredSigns, offeredUnanswered } from './health-offers.ts'
+import { FINDINGS } from './findings.ts'
+import { offeredHealth, offeredSigns, offeredUnanswered, offeredUnprobed } from './health-offers.ts'
 import { hasRoute, siteOf } from './https/sites.ts'
 import { isBeingChanged } from './project-lock.ts'
 import type { ProjectRecord } from './store.ts'
@@ -27,6 +30,26 @@ export function offeredFacts({ directory }: Context, record: ProjectRecord): Pro
     unanswered: offeredUnanswered(directory, name),
     delay: offeredDelay(directory, name),
   }
+}
+
+/** Reports the ports and names of a running project whose state no probe vouches for. */
+export function probeFindings(
+  { directory }: Context,
+  record: ProjectRecord,
+  conditions: ProjectFacts['conditions'] = offeredHealth(directory, record.name),
+): Finding[] {
+  const { name: project, unused = [], optionalPorts } = record
+  if (conditions === undefined) return []
+  // The port may be that of a service which its owner has stopped.
+  const isPartlyStopped = Object.values(conditions).includes('stopped')
+  const missed = isPartlyStopped ? [] : unused.filter((one) => !isOptional(one, optionalPorts))
+  const numbers = missed.flatMap((label) => portIn(label) ?? []).join()
+  return [
+    ...listed('', missed).map((ports) => FINDINGS['port-unused']({ project, ports, numbers })),
+    ...listed('', offeredUnprobed(directory, project)).map((targets) =>
+      FINDINGS.unprobed({ project, targets }),
+    ),
+  ]
 }
 
 /** True if the last deploy or update has failed, and has left a complete version behind. */

@@ -2,6 +2,7 @@
 import { PROXY_SERVICE } from './https/proxy-backends.ts'
 import { type HttpsSite, urlOf } from './https/site.ts'
 import type { Conditions } from './project-health.ts'
+import type { ComposeModel } from './project-source.ts'
 
 /** A silence counts once it has lasted this long, which is longer than a takeover. */
 const SILENT_MS_MIN = 20_000
@@ -11,6 +12,8 @@ export const PATIENCE_MS = 120_000
 const FIRST_ANSWER_MS_MAX = 300_000
 /** The most ports of one project that are probed. */
 const PORTS_MAX = 32
+/** The label of a service that lists the published ports at which nothing need listen. */
+const OPTIONAL_LABEL = 'mycelium.optional-ports'
 
 /** Something that clients use. */
 export type Target = {
@@ -58,6 +61,28 @@ export function portTargets({ address, host, ports }: Published): Target[] {
   return numbers
     .slice(0, PORTS_MAX)
     .map((port) => ({ type: 'port', label: `port ${port}`, address, port, isRelayed }))
+}
+
+/** Returns the number in the label of a port. */
+export function portIn(label: string): number | undefined {
+  return Number(/^port (\d+)$/.exec(label)?.[1]) || undefined
+}
+
+/** Returns the ports and ranges, such as `7000-7010`, that the services declare as optional. */
+export function optionalPortsOf({ services }: ComposeModel): string[] | undefined {
+  const found = Object.values(services)
+    .flatMap(({ labels }) => labels?.[OPTIONAL_LABEL]?.split(',') ?? [])
+    .flatMap((text) => /^\d{1,5}(?:-\d{1,5})?$/.exec(text.trim())?.[0] ?? [])
+  return found.length > 0 ? found.slice(0, PORTS_MAX) : undefined
+}
+
+/** True if a target is one of these ports. It is then not awaited, but counts once it answers. */
+export function isOptional(label: string, optionalPorts: readonly string[] = []): boolean {
+  const port = portIn(label) ?? Number.NaN
+  return optionalPorts.some((text) => {
+    const [first, last = first] = text.split('-')
+    return Number(first) <= port && port <= Number(last)
+  })
 }
 
 /** Returns one request for each route, and a handshake for each further name. */
@@ -131,27 +156,43 @@ export class FirstAnswers {
   }
 }
 
+/** The bounds of the time for which clients got no answer. */
+export interface Outage {
+  readonly msMin: number
+  /** It counts from the last answer, and is absent if this prober has not seen that. */
+  readonly msMax: number | undefined
+}
+
 /** Tracks for how long the targets of one project have been silent. */
 export class Silences {
   #all = new Map<string, { readonly since: number; readonly isExcused: boolean }>()
   /** The first and the last of the rounds in a row in which something was silent. */
-  #outage: { readonly since: number; readonly until: number } | undefined
+  #silence: { readonly since: number; readonly until: number } | undefined
+  /** The start of the last round without a failure, if something has answered in it. */
+  #answeredAt: number | undefined
+  #ended: Outage | undefined
 
-  get isEmpty(): boolean {
-    return this.#all.size === 0
+  has(label: string): boolean {
+    return this.#all.has(label)
   }
 
-  /** Returns the least length of an outage that has counted and has ended, but only once. */
-  takeEndedMs(): number | undefined {
-    if (!this.isEmpty || this.#outage === undefined) return undefined
-    const ms = this.#outage.until - this.#outage.since
-    this.#outage = undefined
-    return ms >= SILENT_MS_MIN ? ms : undefined
+  /** Returns an outage that has counted and has ended, but only once. */
+  takeEnded(): Outage | undefined {
+    const ended = this.#ended
+    this.#ended = undefined
+    return ended && ended.msMin >= SILENT_MS_MIN ? ended : undefined
   }
 
-  note({ startedAt, endedAt, failed, isChanging }: Round): Unanswered {
-    if (failed.length > 0)
-      this.#outage = { since: this.#outage?.since ?? startedAt, until: startedAt }
+  note(round: Round & { readonly hasAnswer?: boolean }): Unanswered {
+    const { startedAt, endedAt, failed, isChanging, hasAnswer } = round
+    if (failed.length > 0) {
+      this.#silence = { since: this.#silence?.since ?? startedAt, until: startedAt }
+    } else {
+      const msMax = this.#answeredAt === undefined ? undefined : endedAt - this.#answeredAt
+      this.#ended = this.#silence && { msMin: this.#silence.until - this.#silence.since, msMax }
+      this.#silence = undefined
+      this.#answeredAt = hasAnswer ? startedAt : undefined
+    }
     const before = this.#all
     this.#all = new Map()
     const found: Record<keyof Unanswered, string[]> = { silent: [], unheld: [], late: [] }

@@ -12,8 +12,12 @@ const PHASES = 7
 const EARLY_MS = 100
 
 /** Returns the time until a project's next round. */
-export function untilNextRound(projectId: string, now: UnixMs): number {
+export function untilNextRound(
+  projectId: string,
+  now: UnixMs,
+  intervalMs: number = ROUND_INTERVAL_MS,
+): number {
   const sum = Array.from(projectId).reduce((total, one) => total + one.charCodeAt(0), 0)
-  const shiftMs = ((sum % PHASES) * ROUND_INTERVAL_MS) / PHASES
-  return ROUND_INTERVAL_MS + EARLY_MS - ((now + shiftMs + EARLY_MS) % ROUND_INTERVAL_MS)
+  const shiftMs = ((sum % PHASES) * intervalMs) / PHASES
+  return intervalMs + EARLY_MS - ((now + shiftMs + EARLY_MS) % intervalMs)
 }

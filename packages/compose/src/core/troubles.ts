@@ -117,7 +117,8 @@ function each(kind: Trouble['kind'], messages: readonly string[] = [], fix = '')
 /** Returns a text that names the first labels, or none if there is no label. */
 export function listed(start: string, labels: readonly string[] = []): string[] {
   const more = labels.length > LISTED_MAX ? ` and ${labels.length - LISTED_MAX} more` : ''
-  return labels.length > 0 ? [`${start} ${labels.slice(0, LISTED_MAX).join(', ')}${more}`] : []
+  const text = `${start} ${labels.slice(0, LISTED_MAX).join(', ')}${more}`.trimStart()
+  return labels.length > 0 ? [text] : []
 }
 
 function serviceTroubles(facts: ProjectFacts): Trouble[] {

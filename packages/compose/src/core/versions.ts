@@ -20,6 +20,8 @@ export interface Versions {
   readonly isPreviousNewer?: boolean | undefined
   /** What has begun to lead away from `current`: an apply or update, or a revert to `previous`. */
   readonly unfinished?: 'change' | 'revert'
+  /** The version whose images an unfinished update replaces. It need not be `current`. */
+  readonly updated?: Version | undefined
 }
 
 const isSame = (one: Version, other: Version): boolean =>
@@ -35,6 +37,12 @@ export function duringChange(versions: Versions | undefined): Versions | undefin
 export function withoutCurrent(versions: Versions | undefined): Versions | undefined {
   if (!versions?.previous || versions.unfinished || versions.isPreviousNewer) return versions
   return { current: versions.previous, unfinished: 'change' }
+}
+
+/** Like {@link duringChange}. With `replacesFailure`, a revert passes over the running version. */
+export function duringUpdate(versions: Versions, replacesFailure = false): Versions {
+  const kept = (replacesFailure && withoutCurrent(versions)) || versions
+  return { ...kept, unfinished: 'change', updated: versions.updated ?? versions.current }
 }
 
 /** Returns the versions after an apply or an update has reached `current`. */

@@ -34,6 +34,11 @@ interface Cursor {
 /** The timestamp before each message. A long line is several messages with the same timestamp. */
 const TIME = /^(\d{4}-\d\d-\d\dT[\d:]{8})\.(\d{9})Z /
 
+/** The line, without a timestamp, with which the engine ends a log that it cannot read further. */
+const DAMAGE = 'Error grabbing logs: '
+/** The most lines that are read after a damaged record. */
+const TAIL_MAX = 16_384
+
 export async function* logs(
   api: EngineApi,
   { services = [], follow, tail }: LogsRequest,
@@ -102,13 +107,36 @@ async function followAll(
   }
 }
 
+/**
+ * Reads a log, and skips a damaged record, as a power failure can leave one. The engine cannot read
+ * past it, but finds a tail from the end. So ever shorter tails are tried, until one is after it.
+ */
 async function* linesOf(
   api: EngineApi,
   container: Container,
   cursor: Cursor,
   follow: boolean,
 ): AsyncGenerator<LogLine> {
-  const query = { ...cursor.query, stdout: '1', stderr: '1', timestamps: '1', follow: `${follow}` }
+  let tail = Math.min(Number(cursor.query['tail']) || Infinity, 2 * TAIL_MAX)
+  let damage = yield* readLog(api, container, cursor, { follow: `${follow}` })
+  if (damage === undefined) return
+  const line = `(the log is damaged here, so lines may be missing: ${damage})`
+  yield { service: serviceOf(container), stream: 'stderr', line }
+  while (damage !== undefined && tail > 0) {
+    tail = Math.floor(tail / 2)
+    damage = yield* readLog(api, container, cursor, { follow: `${follow}`, tail: `${tail}` })
+  }
+}
+
+/** Returns the engine's error if a damaged record has ended the log. */
+async function* readLog(
+  api: EngineApi,
+  container: Container,
+  cursor: Cursor,
+  more: Cursor['query'],
+): AsyncGenerator<LogLine, string | undefined> {
+  const query = { ...cursor.query, stdout: '1', stderr: '1', timestamps: '1', ...more }
+  let damage: string | undefined
   // These statuses mean that the container is being removed or keeps no log.
   const chunks = await api
     .stream(`GET /containers/${container.Id}/logs`, { query })
@@ -135,8 +163,12 @@ async function* linesOf(
       ? [{ stream: 'stdout', bytes: chunk } as const]
       : frames.push(chunk)
     for (const { stream, bytes } of pieces)
-      for (const text of readers[stream].push(bytes)) yield lineOf(stream, text)
+      for (const text of readers[stream].push(bytes)) {
+        if (text.startsWith(DAMAGE)) damage = text.slice(DAMAGE.length)
+        else yield lineOf(stream, text)
+      }
   }
   for (const stream of ['stdout', 'stderr'] as const)
     for (const text of readers[stream].end()) yield lineOf(stream, text)
+  return damage
 }

@@ -135,8 +135,13 @@ export interface ProjectEngine {
   stop(services: readonly string[], options?: EngineOptions): Promise<void>
   /** Starts services and their dependencies. */
   start(services: readonly string[], options?: EngineOptions): Promise<void>
-  /** Pulls the registry images again, and replaces the services whose image has changed. */
-  update(options?: ProgressOptions): Promise<{ changes: string[] }>
+  /**
+   * Pulls the registry images again, and replaces the services whose image has changed.
+   * `replacesFailure` acts as in `apply`.
+   */
+  update(
+    options?: ProgressOptions & { readonly replacesFailure?: boolean | undefined },
+  ): Promise<{ changes: string[] }>
   /**
    * Downloads what `update` would pull, and resolves with true if that would change a service. Tags
    * and containers stay as they are. With `policy`, only images with that pull policy are pulled.
@@ -226,7 +231,7 @@ export function createProjectEngine({ connect }: ProjectEngineDeps): ProjectEngi
     restart: (services, options) => switchServices(api(options), 'restart', services),
     stop: (services, options) => switchServices(api(options), 'stop', services),
     start: (services, options) => switchServices(api(options), 'start', services),
-    update: (options) => update(api(options), progress(options)),
+    update: (options) => update(api(options), progress(options), options?.replacesFailure),
     wouldUpdate: (options) => wouldUpdate(api(options), progress(options), options?.policy),
     checkImages: (options) => checkImages(api(options)),
     usedImageIds: (options) => usedImageIds(api(options)),

@@ -5,7 +5,7 @@ import { PROXY_IMAGE } from '../core/https/proxy-backends.ts'
 import { serviceChanges, type ServiceStatus } from '../core/service-status.ts'
 import {
   afterChange,
-  duringChange,
+  duringUpdate,
   type ImageIds,
   keptImageIds,
   type Versions,
@@ -66,13 +66,14 @@ export async function wouldUpdate(
 export async function update(
   api: EngineApi,
   onProgress: (line: string) => void,
+  replacesFailure?: boolean,
 ): Promise<{ changes: string[] }> {
   const { notes, images } = await prepareUpdate(api, onProgress)
   for (const image of images) await pull(api, image, { logins: notes.logins, onProgress })
   const before = await listServices(api)
   const outdated = [...(await findStale(api, notes.definitions)), ...unstarted(before)]
   if (outdated.length === 0 && !versionsToAdvance(notes)?.unfinished) return { changes: [] }
-  await withJob(api, 'writes', (job) => replaceServices(job, onProgress))
+  await withJob(api, 'writes', (job) => replaceServices(job, onProgress, { replacesFailure }))
   return { changes: serviceChanges({ before, after: await listServices(api) }) }
 }
 
@@ -91,20 +92,25 @@ export async function useImages(
   // Beginning again would hide the former version from a revert.
   const isDone = moved.every(({ name, id }) => versions?.current.imageIds[name] === id)
   if (isDone && !versions?.unfinished) return
-  await withJob(api, 'writes', (job) => replaceServices(job, onProgress, moved))
+  await withJob(api, 'writes', (job) => replaceServices(job, onProgress, { moved }))
 }
 
-/** @param moved - the tags that move first */
+interface Replacing {
+  /** The tags that move first. */
+  readonly moved?: readonly Record<'name' | 'id', string>[]
+  readonly replacesFailure?: boolean | undefined
+}
+
 async function replaceServices(
   job: Job,
   onProgress: (line: string) => void,
-  moved: readonly Record<'name' | 'id', string>[] = [],
+  { moved = [], replacesFailure }: Replacing,
 ): Promise<void> {
   const { api } = job
   const notes = await readNotes(api)
-  let versions = versionsToAdvance(notes)
-  if (versions)
-    await job.save({ notes: JSON.stringify({ ...notes, versions: duringChange(versions) }) })
+  const before = versionsToAdvance(notes)
+  let versions = before && duringUpdate(before, replacesFailure)
+  if (versions) await job.save({ notes: JSON.stringify({ ...notes, versions }) })
   for (const image of moved) await tagImage(api, image)
   const reporting = { onProgress, secrets: Object.values(notes.passwords) }
   await replaceStale(job, notes.definitions, reporting, async () => {
@@ -112,7 +118,7 @@ async function replaceServices(
     if (names.length > 0) await runCompose(job, [...UP, '--no-deps', '--', ...names], reporting)
   })
   if (versions) {
-    const { key, imageIds } = versions.current
+    const { key, imageIds } = versions.updated ?? versions.current
     versions = afterChange(versions, {
       key,
       imageIds: await findImageIds(api, Object.keys(imageIds)),

@@ -181,6 +181,15 @@ describe('an interrupted rollback', () => {
     expect(stateOf(kit)).toBe(state)
   })
 
+  it('is published before a deploy, whose revert then has the ports of its version', async () => {
+    const kit = await atSecondVersion()
+    kit.vmDisks.onRollBack = (isDone) => isDone && kit.killCommands()
+    await expect(kit.disks.rollBack(name, 'deploy-1', kit.options)).rejects.toThrow('killed')
+    await kit.deploy(version(3))
+    await kit.disks.revert(name, {})
+    expect(stateOf(kit)).toBe('web:1#0 running 81')
+  })
+
   it.each(['in Compose', 'before the ports'])('that keeps data runs once: %s', async (when) => {
     const kit = await atSecondVersion()
     if (when === 'in Compose') dieInCompose(kit)
@@ -191,7 +200,31 @@ describe('an interrupted rollback', () => {
   })
 })
 
+it('a rollback says which of its steps it waits for', async () => {
+  const kit = await deployed(version(1))
+  await kit.deploy(version(2))
+  const [composed, published] = [Promise.withResolvers<undefined>(), Promise.withResolvers<void>()]
+  kit.engine.onCompose = () => composed.promise
+  kit.before['house.publish'] = () => published.promise
+  const done = kit.disks.revert(name, { onProgress: (line) => kit.lines.push(line) })
+  await kit.untilSaid('waiting for the engine of shop to replace its services')
+  composed.resolve(undefined)
+  await kit.untilSaid('waiting for the gateways to publish the ports of shop')
+  published.resolve()
+  await kit.finish(done)
+})
+
 describe('a bad deploy', () => {
+  it('that has not got its ports is passed over by the revert of the next', async () => {
+    const kit = await deployed(version(1))
+    kit.before['house.publish'] = () => Promise.reject(new ConflictError('the port is taken'))
+    await expect(kit.deploy(version(2))).rejects.toThrow('is taken')
+    delete kit.before['house.publish']
+    await kit.deploy(version(3))
+    await kit.disks.revert(name, {})
+    expect(stateOf(kit)).toBe('web:1#0 running 81')
+  })
+
   it('is a failure in the history, and is answered with the way back that keeps data', async () => {
     const kit = await deployed(version(1))
     kit.before['house.publish'] = () => kit.engine.change('web', { Status: 'exited', ExitCode: 1 })
@@ -259,6 +292,24 @@ describe('after a bad deploy', () => {
     const kit = await atBadVersion()
     for (const number of [3, 4]) await deployBad(kit, number)
     expect(await reverted(kit)).toBe('web:1#0 running 81')
+  })
+
+  it.each([undefined, 'it is broken'])('an update keeps it too (Compose: %s)', async (error) => {
+    const kit = await atBadVersion()
+    kit.engine.outdated.add('web:2')
+    kit.engine.onCompose = () => error
+    await Promise.allSettled([kit.run('project.update', { name, only: 'images' })])
+    kit.engine.onCompose = () => undefined
+    expect(await reverted(kit)).toBe('web:1#0 running 81')
+  })
+
+  it('an interrupted update of it still belongs to its Compose file', async () => {
+    const kit = await atBadVersion()
+    kit.engine.outdated.add('web:2')
+    dieInCompose(kit)
+    await expect(kit.run('project.update', { name, only: 'images' })).rejects.toThrow('killed')
+    await reconciled(kit)
+    expect((await kit.run('project.file', { name })).files[0]?.text).toBe('# version 2\n')
   })
 
   it('one that fails halfway keeps it too', async () => {

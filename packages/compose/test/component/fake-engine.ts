@@ -22,7 +22,7 @@ type StandInContainer = Omit<Container, 'RestartCount'> & {
 
 const JOB_COMMAND = /\{ \{ (.*?)\n\} < \/dev\/null 2>&1; echo "([\w-]+)\$\?"; \}\n/s
 
-function frame(stream: 1 | 2, content: string): Buffer {
+export function frame(stream: 1 | 2 | 3, content: string): Buffer {
   const header = Buffer.of(stream, 0, 0, 0, 0, 0, 0, 0)
   header.writeUInt32BE(Buffer.byteLength(content), 4)
   return Buffer.concat([header, Buffer.from(content)])
@@ -72,6 +72,9 @@ export class StandInEngine {
   /** Is called with each run of Compose. It may delay it, or return its error. */
   onCompose: (words: readonly string[]) => Promise<string | undefined> | string | undefined = () =>
     undefined
+  /** Returns the frames of a service's log. */
+  logOf = (service: string | undefined, _query: URLSearchParams): Buffer =>
+    frame(1, `${service} says hello\n`)
   /** The error with which every request but a ping fails. */
   failure: string | undefined
   readonly fingerprint: string
@@ -184,7 +187,7 @@ export class StandInEngine {
         return content ? end(tarOf(content)) : end({ message: 'Could not find the file' }, 404)
       }
       case 'containers/*/logs':
-        return end(frame(1, `${container?.Name} says hello\n`))
+        return end(this.logOf(container?.Name, query))
       case 'containers/*/stats':
         return end({ memory_stats: { usage: 4 * 2 ** 20, stats: { inactive_file: 2 ** 20 } } })
       case 'system/df':

@@ -35,6 +35,7 @@ import {
 import type { Lan, ProjectsDeps, Vm } from '../../src/component/context.ts'
 import type { DaemonMessage } from '../../src/component/messages.ts'
 import { createProjects } from '../../src/component/running.ts'
+import type { ProjectsConfig } from '../../src/component/settings.ts'
 import type { ProjectsOfNode } from '../../src/component/snapshots/project-disks.ts'
 import type { ProjectSource } from '../../src/core/project-source.ts'
 import { sourceOf } from '../engine/engine-kit.ts'
@@ -122,9 +123,10 @@ export class ProjectsKit {
   readonly #commands: Promise<unknown>[] = []
 
   /** @param more - further members of the node's context */
-  constructor(config = { updateChecks: false }, more: Partial<ProjectsDeps> = {}) {
+  constructor(config: Partial<ProjectsConfig> = {}, more: Partial<ProjectsDeps> = {}) {
     this.deps = { ...this.#deps(), ...more }
-    this.component = createProjects(this.deps, { ...config, followSeconds: 300, serialDevices: [] })
+    const usual = { updateChecks: false, followSeconds: 300, probeSeconds: 35, serialDevices: [] }
+    this.component = createProjects(this.deps, { ...usual, ...config })
     this.disks = (this.component.provides as ProjectsOfNode).projectDisks
     onTestFinished(() => this.close())
   }

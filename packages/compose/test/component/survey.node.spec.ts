@@ -7,6 +7,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { ROUND_INTERVAL_MS } from '../../src/core/round-times.ts'
 import { type ProjectRecord, ProjectStore } from '../../src/component/store.ts'
 import { PATIENCE_MS } from '../../src/core/client-view.ts'
+import { sourceOf } from '../engine/engine-kit.ts'
 import { deployed, name, OTHER, ProjectsKit, SHOP, useSharedState } from './projects-kit.ts'
 
 useSharedState()
@@ -23,8 +24,9 @@ const probeLines = (freeMebibytes: number, freeInodes = 900): string[] => [
   ...['device/disk 1', 'device/volumes 1', 'MemTotal: 1048576 kB', 'MemAvailable: 524288 kB'],
 ]
 
-async function start(): Promise<ProjectsKit> {
-  const kit = await deployed(SHOP, { diskMebibytes: 4_096 })
+async function start(probeSeconds = 35): Promise<ProjectsKit> {
+  const kit = new ProjectsKit({ probeSeconds })
+  await kit.deploy(SHOP, { diskMebibytes: 4_096 })
   // The rounds of probes follow the wall clock.
   const offsetMs = Date.now() - kit.clock.now()
   kit.clock.unixMs = () => Math.round(offsetMs + kit.clock.now())
@@ -39,6 +41,7 @@ const reportOf = async (kit: ProjectsKit) => (await kit.component.survey!({}))[0
 const untilReported = (kit: ProjectsKit, report: Partial<Record<keyof ServiceReport, unknown>>) =>
   kit.until(async () => expect(await reportOf(kit)).toMatchObject(report))
 const recordOf = (kit: ProjectsKit) => new ProjectStore(kit.deps).get(name, {})
+const findingsOf = ({ component }: ProjectsKit) => component.findings!({ isPoll: false })
 const saying = (text: string): unknown => expect.stringContaining(text)
 
 async function changeRecord(kit: ProjectsKit, fields: Partial<ProjectRecord>): Promise<void> {
@@ -213,8 +216,8 @@ describe('probes', () => {
     return service
   }
 
-  async function startAnswering() {
-    const kit = await start()
+  async function startAnswering(probeSeconds?: number) {
+    const kit = await start(probeSeconds)
     const service = await publish(kit)
     await kit.until(async () =>
       expect((await recordOf(kit)).answered).toHaveProperty([service.label]),
@@ -231,7 +234,9 @@ describe('probes', () => {
     expect([state, notes]).toEqual(['degraded', [saying('to try again: mycelium restart shop')]])
     await service.open()
     await untilReported(kit, { state: 'running' })
-    expect(kit.history.join()).toMatch(/shop answers again\. Its clients waited at least \d\d s/)
+    expect(kit.history.join()).toMatch(
+      /shop answers again\. Its clients waited at least \d\d s, and its last/,
+    )
   })
 
   it('a silence during a change is no failure yet, but is marked for the alerts', async () => {
@@ -250,7 +255,46 @@ describe('probes', () => {
     expect(service.connections - before).toBeLessThanOrEqual(rounds + 2)
   })
 
-  it('a port that has never answered is awaited once, and then only noted', async () => {
+  it('the setting probeSeconds shortens that interval', async () => {
+    const { kit, service } = await startAnswering(5)
+    const [from, before] = [kit.clock.now(), service.connections]
+    await kit.until(() => expect(service.connections).toBeGreaterThan(before + 9))
+    expect(kit.clock.now() - from).toBeLessThan(8 * ROUND_INTERVAL_MS)
+  })
+
+  it('a target that no node reaches is a finding, and the others are probed', async () => {
+    const kit = await start()
+    kit.lan.routes = [{ vm: name, names: ['shop.local'], isPublic: false }]
+    kit.lan.shared = { holder: OTHER, address: '203.0.113.9', notes: [] }
+    await changeRecord(kit, { https: SITE, answered: { 'https://shop.local': [] } })
+    const service = await publish(kit)
+    const answered = { 'https://shop.local': [], [service.label]: [] }
+    await kit.until(async () => expect((await recordOf(kit)).answered).toEqual(answered))
+    expect(findingsOf(kit)).toMatchObject([
+      { name: 'unprobed', message: saying('shop answers at https://shop.local') },
+    ])
+  })
+
+  it('a port that a label calls optional is neither awaited nor a finding', async () => {
+    const kit = await start()
+    const labels = { 'mycelium.optional-ports': '1024-65535' }
+    await kit.finish(kit.deploy(sourceOf({ db: { labels }, web: {} })))
+    await untilReported(kit, { state: 'running' })
+    const service = await publish(kit)
+    service.close()
+    await changeRecord(kit, { unused: [service.label] })
+    expect(findingsOf(kit)).toEqual([])
+    await changeRecord(kit, { unused: [] })
+    await expectQuiet(kit, 3 * ROUND_INTERVAL_MS)
+  })
+
+  it('the finding of an unused port ends when the port is no longer published', async () => {
+    const kit = await start()
+    await changeRecord(kit, { unused: ['port 21'] })
+    await kit.until(async () => expect((await recordOf(kit)).unused).toEqual([]))
+  })
+
+  it('a port that has never answered is awaited once, and is then a finding', async () => {
     const kit = await start()
     const service = await publish(kit)
     service.close()
@@ -259,6 +303,7 @@ describe('probes', () => {
     await kit.until(async () => expect((await recordOf(kit)).unused).toEqual([service.label]))
     kit.engine.change('db', { StartedAt: '2031-01-01T00:00:00Z' })
     await expectQuiet(kit)
+    expect(findingsOf(kit)).toMatchObject([{ name: 'port-unused', kind: { severity: 'warning' } }])
     expect((await kit.view()).notes).toEqual([saying(`ever answered at ${service.label}.`)])
     await service.open()
     await kit.until(async () => expect((await kit.view()).notes).toEqual([]))

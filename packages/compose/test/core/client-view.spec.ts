@@ -1,5 +1,12 @@
 import { expect, it } from 'vitest'
-import { mustAnswer, portTargets, Silences, siteTargets } from '../../src/core/client-view.ts'
+import {
+  isOptional,
+  mustAnswer,
+  optionalPortsOf,
+  portTargets,
+  Silences,
+  siteTargets,
+} from '../../src/core/client-view.ts'
 
 const address = '192.0.2.7'
 const targetsOf = (...ports: string[]) => portTargets({ address, host: address, ports })
@@ -26,14 +33,25 @@ it.each([
   expect(play(rounds)).toBe(results)
 })
 
-it('gives the length of each outage that has counted, when it is over', () => {
+it.each([
+  ['.xxx.Xxxxxxx..', { msMin: 30_000, msMax: 40_000 }],
+  ['.-xxxxxx.', { msMin: 25_000, msMax: undefined }],
+])('bounds an outage that has counted by the last answer, if any: %s', (rounds, outage) => {
   const silences = new Silences()
-  const lengths = '.xxx.Xxxxxxx..'.split('').flatMap((round, index) => {
+  const outages = rounds.split('').flatMap((round, index) => {
     const times = { startedAt: index * 5_000, endedAt: index * 5_000 }
-    silences.note({ ...times, failed: round === '.' ? [] : [PORT!], isChanging: round === 'X' })
-    return silences.takeEndedMs() ?? []
+    const failed = /x/i.test(round) ? [PORT!] : []
+    silences.note({ ...times, failed, isChanging: round === 'X', hasAnswer: round === '.' })
+    return silences.takeEnded() ?? []
   })
-  expect(lengths).toEqual([30_000])
+  expect(outages).toEqual([outage])
+})
+
+it('reads optional ports and ranges from the labels of services', () => {
+  const labels = { 'mycelium.optional-ports': '21, 7000-7010,all' }
+  const ports = optionalPortsOf({ services: { ftp: { labels }, web: {} } })
+  const all = ['port 21', 'port 22', 'port 7010', 'port 7011', 'https://shop.local']
+  expect(all.filter((one) => isOptional(one, ports))).toEqual(['port 21', 'port 7010'])
 })
 
 it('probes each TCP port of the LAN address, up to a limit', () => {

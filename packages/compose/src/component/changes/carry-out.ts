@@ -71,10 +71,11 @@ export async function applyOrder(
 /** Replaces the services whose images have changed. */
 export async function applyUpdate(change: Change, call: Call): Promise<string[]> {
   const { context, record } = change
+  const { replacesFailure } = (await context.records.get(record.name, call)).pending ?? {}
   const replace = () =>
     withEngineRetries(context, record, call, (engine) => {
       call.waitFor(`the engine of ${record.name} to update the images`)
-      return engine.update(call)
+      return engine.update({ ...call, replacesFailure })
     }).catch(explainingFailure(context, record, call))
   const { changes } = await undoingFailure(change, call, replace)
   // An update does not complete a deploy that has failed.

@@ -58,7 +58,7 @@ export async function finishChange(context: Context, name: string, call: Call): 
  */
 export async function finishPublishing(context: Context, name: string, call: Call): Promise<void> {
   const isDue = async (): Promise<boolean> => {
-    const { kind } = (await context.records.get(name, call)).underway ?? {}
+    const { kind } = (await context.records.find(name, call))?.underway ?? {}
     return kind === 'rollback' || kind === 'publish'
   }
   if (!(await isDue())) return

@@ -10,7 +10,7 @@ import {
   usesLanCard,
 } from '../../core/lan-device.ts'
 import type { ProjectSource } from '../../core/project-source.ts'
-import { healthCheckLines } from './health-check-costs.ts'
+import { healthCheckLines, uncheckedLines } from './health-check-costs.ts'
 import { findingLine } from '../../core/read/outline.ts'
 import { reachWarnings } from '../../core/read/reach.ts'
 import {
@@ -98,7 +98,7 @@ export async function makePlan(
     ...rows('LAN device', settings.lanDevice ? lanDeviceEffects(source.model) : []),
     ...dataLines(source, isNew !== false),
     ...shareLines(source, settings.survive),
-    ...rows('health', healthCheckLines(source.model, settings)),
+    ...rows('health', [...healthCheckLines(source.model, settings), ...uncheckedLines(source)]),
     ...choiceLines(selection, settings, isOnlyPlan ? 'all' : 'chosen', guess, found),
   ]
   const facts = {

@@ -1,8 +1,9 @@
-/** Says in a plan what the health checks of a model cost. */
+/** Says in a plan what the health checks of a model cost, and which services lack one. */
 import { bytesText, renderDuration } from '@mycelium/component/core'
-import type { ComposeModel, ComposeService } from '../../core/project-source.ts'
+import type { ComposeModel, ComposeService, ProjectSource } from '../../core/project-source.ts'
 import { durationMsAt, valueAt } from '../../core/read/outline.ts'
 import type { Survival } from '../../core/read/survival-costs.ts'
+import { listed } from '../../core/troubles.ts'
 
 const DAY_MS = 86_400_000
 /** Docker's interval for a check that sets none, or 0. */
@@ -52,4 +53,14 @@ export function healthCheckLines(
 function isChecked(service: ComposeService): boolean {
   const at = (path: string): unknown => valueAt(service, `healthcheck${path}`)
   return at('') !== undefined && at('.disable') !== true && at('.test.0') !== 'NONE'
+}
+
+/** Names the services of which probes see only that their TCP ports accept connections. */
+export function uncheckedLines({ model, ports }: Pick<ProjectSource, 'model' | 'ports'>): string[] {
+  const names = Object.entries(model.services)
+    .filter(([name]) => ports.some((one) => one.service === name && one.protocol === 'tcp'))
+    .flatMap(([name, service]) => (isChecked(service) ? [] : name))
+  return listed('no health check is given for', names).map(
+    (text) => `${text}: an open port counts as well, even if it refuses work`,
+  )
 }

@@ -1,7 +1,7 @@
 /** Waits until the published TCP ports of a deployed project answer. See ADR 187. */
 import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
-import { PATIENCE_MS, portTargets, type Target } from '../../core/client-view.ts'
+import { isOptional, PATIENCE_MS, portTargets, type Target } from '../../core/client-view.ts'
 import type { ProjectSource } from '../../core/project-source.ts'
 import { listed, noteOf, troublesOf } from '../../core/troubles.ts'
 import { withLinks } from '../../core/web-links.ts'
@@ -66,6 +66,7 @@ async function watch(
     const late = targets
       .filter((one) => isOpen(one) && !record.unused?.includes(one.label))
       .map(({ label }) => label)
+      .filter((label) => !isOptional(label, record.optionalPorts))
     if (late.length > 0 && clock.now() < until) {
       call.waitFor(listed('an answer from', late)[0])
       continue

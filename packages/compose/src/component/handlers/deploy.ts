@@ -3,6 +3,7 @@
  * can then carry out. Each step checks the current state, so a new deploy completes a failed one.
  */
 import { NotReadyError } from '@mycelium/component'
+import { optionalPortsOf } from '../../core/client-view.ts'
 import { wantedImages } from '../../core/guest-model.ts'
 import type { OpenContent, ProjectSource } from '../../core/project-source.ts'
 import { candidatesOf } from '../../core/web-links.ts'
@@ -10,6 +11,7 @@ import type { ProjectEngine } from '../../engine/project-engine.ts'
 import { type Call, SHARED_STATE } from '../call.ts'
 import { applyOrder, attempting, judge, type Order, sealOf } from '../changes/carry-out.ts'
 import { keepingLog } from '../changes/deploy-log.ts'
+import { finishPublishing } from '../changes/finish.ts'
 import { advance, begin, type Change } from '../changes/underway.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
@@ -54,6 +56,7 @@ export async function deploy(
   call: Call,
   { open, git, following, ...wanted }: Deploying,
 ): Promise<Result<'project.deploy'>> {
+  await finishPublishing(context, input.name, call)
   const found = await survey(context, input, call)
   if (found.lacks.length > 0) throw new NotReadyError(found.lacks.join('; '))
   await prepareProxy(found.record, input.source.https, call)
@@ -149,6 +152,7 @@ function publicationOf(
     https: input.source.https && { ...input.source.https, project: input.name },
     ...sharesOf(input),
     git,
+    optionalPorts: optionalPortsOf(input.source.model),
   }
   const isPublished = (host === undefined || found.isPublished) && shares.spareServers.length === 0
   return { deployment, isPublished }

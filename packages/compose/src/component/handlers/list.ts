@@ -1,23 +1,30 @@
 import { PROCESS_TABLE_PREFIX } from '@mycelium/processes/component'
 import { worstConditions } from '../../core/project-health.ts'
 import { noteOf, stateWith } from '../../core/troubles.ts'
-import type { Call } from '../call.ts'
+import { type Call, localCall } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { addUsage } from '../describe-usage.ts'
 import { describe } from '../describe.ts'
+import { checkFullNode } from '../project-ca.ts'
+import { describeBooted } from '../snapshots/await-boot.ts'
 import { BEING_CREATED, findTroubles, isBeingCreated } from '../troubles.ts'
 import { describeUpdates } from '../updates/describe.ts'
 
 /** Describes one project, or all of them. */
 export async function list(
   context: Context,
-  { name, withUsage }: Input<'project.list'>,
+  { name, withUsage, awaitsBoot }: Input<'project.list'>,
   { signal, actor }: Pick<Call, 'signal' | 'actor'>,
 ): Promise<Result<'project.list'>> {
   const { records, updates, call, state } = context
   const all =
     name === undefined ? await records.list({ signal }) : [await records.get(name, { signal })]
+  if (awaitsBoot && name !== undefined) {
+    checkFullNode(context)
+    using own = localCall(signal, context.clock)
+    for (const record of all) await describeBooted(context, record, { ...own, actor })
+  }
   const lan = await call('house.list', {}, { signal })
   const network = await updates.read({ signal })
   // Asking the component of processes would start it in a network that has none.

@@ -2,8 +2,11 @@
 import { pause } from '@mycelium/interface/system'
 import { BOOT_END, isAwaitingBoot } from '../../core/service-status.ts'
 import type { Call } from '../call.ts'
+import type { ProjectView } from '../commands.ts'
 import type { Context } from '../context.ts'
+import { describeSettled } from '../describe.ts'
 import { consoleOf, withReadyEngine } from '../engine-access.ts'
+import { guestOf } from '../guest.ts'
 import type { ProjectRecord } from '../store.ts'
 
 /** The boot waits for the health of each service that another depends on. */
@@ -28,4 +31,15 @@ export async function awaitBoot(
       call.waitFor(`${waiting.map(({ name }) => name).join(', ')} to start`)
     }
   })
+}
+
+/** Describes a project whose guest may just have booted, once its services are ready. */
+export async function describeBooted(
+  context: Context,
+  record: ProjectRecord,
+  call: Call,
+): Promise<ProjectView> {
+  if ((await guestOf(context, record, call)).state !== 'stopped')
+    await awaitBoot(context, record, call)
+  return await describeSettled(context, record, call)
 }

@@ -48,19 +48,26 @@ export async function beginChange(
     : undefined
   // After an attempt that touched no service, the old version has gone on writing data.
   const isRepeated = earlier !== undefined && earlier.containers !== now?.containers
-  if (!baseline && isRepeated && (await hasRecentSnapshot(context, name, earlier, call))) return
-  const snapshot = baseline?.snapshot ?? (await trySnapshot(context, record, reason, call))
+  const keepsSnapshot =
+    !baseline && isRepeated && (await hasRecentSnapshot(context, name, earlier, call))
   const pending: PendingChange = {
-    snapshot: snapshot?.name,
-    containers: now?.containers,
+    snapshot: keepsSnapshot
+      ? earlier.snapshot
+      : (baseline?.snapshot ?? (await trySnapshot(context, record, reason, call)))?.name,
+    containers: keepsSnapshot ? earlier.containers : now?.containers,
     revertTarget: earlier?.revertTarget ?? now?.revertTarget,
     deployment: earlier?.deployment ?? (await deploymentOf(context, record, call)),
   }
   // A guarded change that is applied again must still be able to return to its former version.
   if (baseline) pending.replacesFailure = now?.revertTarget === baseline.former
-  else if (earlier) pending.replacesFailure = earlier.replacesFailure
-  else pending.replacesFailure = reason === 'deploy' && (await isFailure(context, record, call))
+  else if (earlier) pending.replacesFailure = earlier.replacesFailure || isUnpublished(earlier, now)
+  else pending.replacesFailure = await isFailure(context, record, call)
   await context.records.change(record, () => ({ pending }), call)
+}
+
+/** True if the engine has completed a version that never got its ports, so none goes back to it. */
+function isUnpublished(earlier: PendingChange, now: ProjectFingerprint | undefined): boolean {
+  return now?.version !== undefined && now.revertTarget !== earlier.revertTarget
 }
 
 async function trySnapshot(

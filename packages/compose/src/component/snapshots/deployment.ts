@@ -21,6 +21,7 @@ const schema = z.object({
   shares: z.array(z.string()).optional(),
   sharePaths: z.record(z.string(), z.string()).optional(),
   git: gitOrigin.optional(),
+  optionalPorts: z.array(z.string()).optional(),
   ...LAN_COMMANDS['house.publish'].input.unwrap().pick({ ports: true, outgoing: true }).shape,
 })
 
@@ -44,7 +45,9 @@ export async function detailsOf(
   record: ProjectRecord,
   options: AbortOptions,
 ): Promise<Details> {
-  return { ...(await deploymentOf(context, record, options)), previous: record.previous }
+  // The disk is ahead of the record and the ports until they are published.
+  const due = record.underway?.kind === 'publish' && parseDetails(record.underway.details)
+  return due || { ...(await deploymentOf(context, record, options)), previous: record.previous }
 }
 
 /** Returns the deployment that belongs to the version to which the engine would revert now. */
@@ -70,7 +73,8 @@ export async function deploymentOf(
 /** Returns the fields of a record. Those that the deployment lacks are cleared. */
 export function fieldsOf(deployment: Deployment): Partial<ProjectRecord> {
   const { stage, isShared, lacksAddress, shape, https, shares, sharePaths, git } = deployment
-  return { stage, isShared, lacksAddress, shape, https, shares, sharePaths, git }
+  const { optionalPorts } = deployment
+  return { stage, isShared, lacksAddress, shape, https, shares, sharePaths, git, optionalPorts }
 }
 
 /** Makes the record and the published ports those of an earlier deployment. */

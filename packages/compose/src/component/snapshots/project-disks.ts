@@ -8,14 +8,13 @@ import { type Call, localCall } from '../call.ts'
 import { finishPublishing } from '../changes/finish.ts'
 import type { ProjectView } from '../commands.ts'
 import type { Context } from '../context.ts'
-import { describeSettled } from '../describe.ts'
 import { withEngine, withReadyEngine } from '../engine-access.ts'
-import { guestOf, isGuestOf } from '../guest.ts'
+import { isGuestOf } from '../guest.ts'
 import { remove } from '../handlers/lifecycle.ts'
 import { checkFullNode } from '../project-ca.ts'
 import { withProjectLock } from '../project-lock.ts'
 import type { ProjectRecord } from '../store.ts'
-import { awaitBoot } from './await-boot.ts'
+import { describeBooted } from './await-boot.ts'
 import { createFrom, type ProjectTemplate } from './create-from.ts'
 import { deploymentOf } from './deployment.ts'
 import { revert, rollBack } from './rollback.ts'
@@ -120,11 +119,7 @@ export function createProjectDisks(context: Context, stopped: AbortSignal): Proj
         createFrom(context, template, content, call),
       ),
     settle: (name, options) =>
-      reading(name, options, async (record, call) => {
-        if ((await guestOf(context, record, call)).state !== 'stopped')
-          await awaitBoot(context, record, call)
-        return await describeSettled(context, record, call)
-      }),
+      reading(name, options, (record, call) => describeBooted(context, record, call)),
     erase: (name, options) =>
       locked(name, options, async (call) => {
         if (await records.find(name, call)) await remove(context, { name, volumes: true }, call)

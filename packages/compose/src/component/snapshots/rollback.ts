@@ -28,6 +28,7 @@ export async function rollBack(
 ): Promise<SnapshotView> {
   const { vmDisks } = context
   const { name } = record
+  call.waitFor(`the snapshots of ${name}`)
   await guestOf(context, record, call)
   const all = await vmDisks.list(name, call)
   const target = all.find((one) => one.name === snapshot)
@@ -73,6 +74,7 @@ export async function endRollback(change: Change, call: Call): Promise<Change> {
 export async function publish(change: Change, call: Call): Promise<void> {
   const { context, record, underway } = change
   const details = parseDetails(underway.details)
+  call.waitFor(`the gateways to publish the ports of ${record.name}`)
   if (details)
     await returnTo(context, record, details, { ...call, isRestored: underway.isRestored })
   await succeed(change, call, { hasFailedChange: undefined })
@@ -117,6 +119,7 @@ export async function planRevert(
 export async function applyRevert(change: Change, call: Call): Promise<string[]> {
   const { context, record, underway } = change
   const changes = await withEngineRetries(context, record, call, async (engine, own) => {
+    call.waitFor(`the engine of ${record.name} to replace its services`)
     const isDone = (await engine.fingerprint(own)).revertTarget !== underway.revertTarget
     return isDone ? [] : (await engine.revert(own)).changes
   })

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { ComposeModel } from '../../../src/core/project-source.ts'
-import { healthCheckLines } from '../../../src/component/cli/health-check-costs.ts'
+import { healthCheckLines, uncheckedLines } from '../../../src/component/cli/health-check-costs.ts'
 
 const linesOf = (services: ComposeModel['services'], settings = {}): string[] =>
   healthCheckLines({ services } as ComposeModel, { survive: 'memory', ...settings })
@@ -29,4 +29,16 @@ it('says nothing of checks that never run', () => {
       absent: { healthcheck: {}, scale: 0 },
     }),
   ).toEqual([])
+})
+
+it('names the services with a TCP port and no health check', () => {
+  const services = { db: {}, web: { healthcheck: {} }, dns: {}, worker: {} }
+  const ports = [
+    { service: 'db', port: 5_432, protocol: 'tcp' },
+    { service: 'web', port: 80, protocol: 'tcp' },
+    { service: 'dns', port: 53, protocol: 'udp' },
+  ] as const
+  expect(uncheckedLines({ model: { services } as ComposeModel, ports })).toEqual([
+    expect.stringMatching(/^no health check is given for db: /),
+  ])
 })

@@ -66,7 +66,7 @@ it('names a port that stays silent, and neither fails nor proposes the drill', a
   const records = new ProjectStore(kit.deps)
   await records.change(await records.get(name, {}), () => ({ unused: [`port ${port}`] }), {})
   // Time stands still from here on, so a wait would never end.
-  expect((await kit.deploy(source)).project.notes.join()).toContain('Nothing has ever answered')
+  expect((await kit.deploy(source)).project.notes.join()).toContain('has never answered at')
 })
 
 it('does not wait for the port of a service that has done its work', async () => {

@@ -8,6 +8,7 @@ import type { Vm } from '../../../src/component/context.ts'
 import { sourceOf } from '../../engine/engine-kit.ts'
 import { PROJECT_KEY } from '../../../src/component/secret.ts'
 import { deployed, name, ProjectsKit, SHOP, useSharedState } from '../projects-kit.ts'
+import { frame } from '../fake-engine.ts'
 
 useSharedState()
 
@@ -261,4 +262,33 @@ describe('in the background', () => {
     expect(await kit.run('project.list', {})).toEqual({ projects: [] })
     await expect(kit.deploy()).rejects.toThrow(/^the record at \S+ is not valid/)
   })
+})
+
+it('logs skips a damaged record with a note, and goes on after it', async () => {
+  const kit = await deployed()
+  const usual = kit.engine.logOf
+  kit.engine.logOf = (service, query) => {
+    if (service !== 'db') return usual(service, query)
+    // The second of four records is torn. A tail is found from the end, and fails there too.
+    const tail = Number(query.get('tail') ?? 'all')
+    const damage = frame(3, 'Error grabbing logs: log message is too large\n')
+    const lineOf = (second: number) =>
+      frame(1, `2030-01-01T00:00:0${second}.000000000Z ${second}\n`)
+    if (Number.isNaN(tail)) return Buffer.concat([lineOf(1), damage])
+    return tail > 2 ? damage : Buffer.concat([3, 4].slice(2 - tail).map(lineOf))
+  }
+  await kit.run('project.logs', { name })
+  expect(JSON.stringify(kit.messages)).toMatch(
+    /"1".*"\(the log is damaged here[^"]*too large\)".*"3".*"4".*web says hello/,
+  )
+})
+
+it('a list that awaits the boot ends when the engine has started the services', async () => {
+  const kit = await deployed()
+  kit.changeVm({ state: 'starting' })
+  const listed = kit.run('project.list', { name, awaitsBoot: true })
+  const end = kit.clock.now() + 10_000
+  await kit.until(() => expect(kit.clock.now()).toBeGreaterThan(end))
+  kit.changeVm({ state: 'running' })
+  expect((await kit.finish(listed)).projects).toMatchObject([{ state: 'running' }])
 })
