@@ -15,8 +15,11 @@ export const VMS_SERVICE = 'mycelium-vms'
  */
 export const DETAIL_CHARS_MAX = 512
 
-/** The key that each new VM with a gateway writes, so that two cannot both take the last place. */
-export const GATEWAY_GUARD_KEY = 'placement/vm-gateway-guard'
+/**
+ * The key that each start and each new VM with a gateway writes, so that two cannot both take the
+ * last memory or the last place.
+ */
+export const ADMISSION_GUARD_KEY = 'placement/vm-gateway-guard'
 
 /** The ALPN name that our HTTPS probes offer, so that hosts do not count them as clients. */
 export const PROBE_PROTOCOL = 'mycelium-probe'

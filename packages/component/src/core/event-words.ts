@@ -11,7 +11,8 @@ export interface EventWords {
   readonly sentences?: Readonly<Record<string, (fields: EventFields) => string | undefined>>
   /**
    * What the history says about a log event, or about a command that a user has completed. A
-   * function gets the fields of the event or the command's input, and this node's id as `self`.
+   * function gets the fields of the event or the command's input, and this node's id as `self`. A
+   * command whose result has `isUnchanged: true` is no event.
    */
   readonly history?: Readonly<Record<string, (fields: EventFields) => NewEvent | undefined>>
 }

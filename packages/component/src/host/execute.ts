@@ -186,7 +186,8 @@ async function runAudited(
   try {
     const result = await (dispatcher.tracer?.trace({ name, fields: detail, request }, run) ?? run())
     if (spec.isAudited) audit.append(entry)
-    if (request) dispatcher.history?.tell(owner.words, name, input)
+    const isUnchanged = (result as { isUnchanged?: boolean } | undefined)?.isUnchanged === true
+    if (request && !isUnchanged) dispatcher.history?.tell(owner.words, name, input)
     return dispatcher.names ? namedResult(spec.output, result, dispatcher.names()) : result
   } catch (error) {
     const message = messageOf(error)

@@ -35,7 +35,7 @@ const bell = defineComponent({
     async () =>
     (context, { tone }) => ({
       handlers: {
-        'bell.ring': ({ times }) => tone.repeat(times),
+        'bell.ring': ({ times }) => (times === 0 ? { isUnchanged: true } : tone.repeat(times)),
         'bell.install': () =>
           context.state.transact({
             compare: [],
@@ -70,6 +70,12 @@ it('validates, runs and audits a command, with the given settings', async () => 
   expect(one.audit).toEqual([{ event: 'command:bell-ring', detail: { times: '2' } }])
   expect(one.events).toMatchObject([{ type: 'bell.rung' }])
   expect([two.audit, two.events]).toEqual([[], []])
+})
+
+it('records no event for a command that says that it has changed nothing', async () => {
+  const { one } = await open()
+  await one.call('bell.ring', { times: 0 })
+  expect([one.audit.length, one.events]).toEqual([1, []])
 })
 
 it("asks a remote caller with the command's rule, and audits the refusal", async () => {

@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises'
 import { expect, it } from 'vitest'
 import {
   IDLE_MS_MAX,
@@ -38,4 +39,9 @@ it('keeps a long interval through a few responses, but not through many or large
   expect(restAfter(2, 1_500)).toEqual([IDLE_MS_MAX, true])
   expect(restAfter(90, 100)).toEqual([20, false])
   expect(restAfter(1, QUIET_PAGES_MAX)).toEqual([10, false])
+})
+
+it('the reference states how much unseen work a takeover can undo', async () => {
+  const page = await readFile(new URL('../../../../docs/reference/vms.md', import.meta.url), 'utf8')
+  expect(page).toContain(`can be undone for up to ${IDLE_MS_MAX / 1_000} s`)
 })

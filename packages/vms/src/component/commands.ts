@@ -50,6 +50,9 @@ export {
   vmPorts,
 } from './schemas/vm-schemas.ts'
 
+/** True if the VM already was as the command wants it. */
+const isUnchanged = z.boolean().optional()
+
 /** Images and forwarded ports belong to the machines, and not to a namespace. */
 const beyondNamespace = (): string => 'creating a VM from an image of the node'
 
@@ -85,6 +88,8 @@ export const VM_COMMANDS = {
         unable: unable.optional(),
         /** The warnings that the VM would have. */
         warnings: z.array(z.string()).optional(),
+        /** Those of the warnings that say that other programs use the memory which it needs. */
+        crowded: z.array(z.string()).optional(),
         /** The longest pause of a checkpoint with `survive: memory`, if a host has only `hash`. */
         hashPauseMs: z.int().optional(),
         /** What `survive: memory` costs and why, if only the other modes get KVM on these hosts. */
@@ -193,7 +198,7 @@ export const VM_COMMANDS = {
     // Its image may still have to be written to its volume.
     silenceMs: 3_600_000,
     input: z.object({ name: vmName }),
-    output: z.object({ vm }),
+    output: z.object({ vm, isUnchanged }),
   },
   'vm.stop': {
     summary: 'Stop a VM on all its hosts',
@@ -210,7 +215,7 @@ export const VM_COMMANDS = {
       /** Counts the guest as ended even if none of its hosts answers. */
       force: z.boolean().optional(),
     }),
-    output: z.object({ vm }),
+    output: z.object({ vm, isUnchanged }),
   },
   'vm.reboot': {
     summary: 'Shut down a VM with its own loader, and boot it again',
@@ -256,9 +261,19 @@ export const VM_COMMANDS = {
         connect: z.boolean().optional(),
         /** Adds or removes its card on the LAN. A project also gets this release's system. */
         lanDevice: z.boolean().optional(),
+        /** If true, the reboot of a project's guest ends when its services are ready. */
+        awaitsProject: z.boolean().optional(),
       }),
     ),
-    output: z.lazy(() => z.object({ vm, isRestarted: z.boolean() })),
+    output: z.lazy(() =>
+      z.object({
+        vm,
+        isRestarted: z.boolean(),
+        isUnchanged,
+        /** The project after that reboot. */
+        project: z.object({ state: z.string(), urls: z.array(z.string()) }).optional(),
+      }),
+    ),
   },
   'vm.protect': {
     summary: 'Change the number of standbys of a VM',

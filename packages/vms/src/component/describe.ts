@@ -48,7 +48,7 @@ export function describeVm(
   const { name, image, memoryMebibytes, cpus, backups, unprotected } = definition
   const { hosts, network, accelerator, pacing, survive, volume } = definition
   const { active, view } = now
-  const { state, loss } = stateWithDisk(definition, now, { candidates, disk })
+  const { state, why } = stateWithDisk(definition, now, { candidates, disk })
   const standbys = state === 'running' ? standbysWithFiles(now, candidates) : []
   const protectedBy = volume ? standbysWithDisk(standbys, disk) : [...standbys]
   const diskBytes = (volume ?? definition.disk)?.bytes
@@ -89,7 +89,7 @@ export function describeVm(
     accelerator,
     epoch: String(view.epoch),
     message:
-      loss ??
+      why ??
       (
         diskMessage(definition, state, disk) ??
         vmStatusMessage({
@@ -109,20 +109,22 @@ export function describeVm(
 }
 
 /**
- * Returns the state of a VM, which is also `lost` if it should run but cannot get its disk. `loss`
- * then explains that for a disk that is replicated with its memory.
+ * Returns the state of a VM, which is also `lost` if it should run but cannot get its disk, and
+ * `starting` while its boot waits for memory. `why` explains what its lease does not show.
  */
 function stateWithDisk(
   vm: VmDefinition,
   now: VmView,
   { candidates, disk }: { candidates: readonly KnownHost[]; disk: DiskView | undefined },
-): { readonly state: VmState; readonly loss?: string } {
+): { readonly state: VmState; readonly why?: string } {
   const state = stateOf(vm, now)
   if (state === 'stopped') return { state }
   if (isVolumeOutOfReach(disk)) return { state: 'lost' }
+  if (candidates.some(({ node, awaitsMemory }) => node === now.active && awaitsMemory))
+    return { state: 'starting', why: `waits for the memory to boot on ${now.active}` }
   const loss = state === 'running' ? undefined : describeLoss(vm, candidates)
   if (loss === undefined) return { state }
-  return { state: 'lost', loss: `no node runs it, and ${loss.problem}. To do: ${loss.fix}` }
+  return { state: 'lost', why: `no node runs it, and ${loss.problem}. To do: ${loss.fix}` }
 }
 
 /** Returns a clause for each of these hosts that has failed to start. */

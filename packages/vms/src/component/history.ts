@@ -6,6 +6,7 @@ export const VMS_HISTORY: NonNullable<EventWords['history']> = {
     'vm.create': 'created',
     'vm.start': 'started',
     'vm.stop': 'stopped',
+    'vm.change': 'changed',
     'vm.delete': 'deleted',
   }),
   'VM taken over': ({ vm = '', self, fencing, isNew, missedAt, grantedAt, loadedAt }) => {
@@ -56,6 +57,11 @@ export const VMS_HISTORY: NonNullable<EventWords['history']> = {
     subject: vm,
     isTrouble: true,
     message: `${vm} lacks protection: ${why}.`,
+  }),
+  'a full machine is measured before a VM moves': ({ node = '' }) => ({
+    type: 'vm.load-measured',
+    subject: node,
+    message: `${node} is full. autoRebalance measures it for three minutes before it moves a guest.`,
   }),
   'VM moved for load': ({ vm = '', message = '' }) => ({ type: 'vm.moved', subject: vm, message }),
   'VM is slow': ({ vm = '', why }) => ({

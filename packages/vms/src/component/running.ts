@@ -15,7 +15,7 @@ import { vmCosts } from './costs/handlers.ts'
 import { CostRecorder } from './costs/recorder.ts'
 import { drainHooksOf } from './drain/running.ts'
 import type { GatewayOfNode } from './gateway-of-node.ts'
-import { vmReboot } from './handlers/change.ts'
+import { vmReboot, withProject } from './handlers/change.ts'
 import { vmCreate, vmPlan } from './handlers/create.ts'
 import { scrubFindings } from './health/disk-scrubs.ts'
 import { HostAdvice } from './health/host-advice.ts'
@@ -89,7 +89,9 @@ export function createVms(context: VmManagerDeps, config: ConfigOf<VmsShape>): R
       'vm.costs': handler((_, input) => vmCosts(vms, costs, input)),
       'vm.connect': (input, options) => context.askState(() => ports.relay(input, options)),
       'vm.screen': (input, options) => context.askState(() => screens.relay(input, options)),
-      'vm.change': handler((_, input, options) => vmConvertAndChange(converter, input, options)),
+      'vm.change': handler(async (_, input, options) =>
+        withProject(context, input, await vmConvertAndChange(converter, input, options), options),
+      ),
       'vm.migrate': handler(async (_, input, options) => {
         const { migrate } = await import('./placement/placer.ts')
         return await migrate({ ...context, ...converter }, input, options)

@@ -16,7 +16,7 @@ import { withTimeout } from '@mycelium/interface/system'
 import { checkGatewayRoom } from '@mycelium/lan'
 import { hostOf, usedBy, type UsedByVms } from '@mycelium/lan/core'
 import { SporesRecordError } from '@mycelium/spores'
-import { GATEWAY_GUARD_KEY, VMS_PREFIX } from '../constants.ts'
+import { ADMISSION_GUARD_KEY, VMS_PREFIX } from '../constants.ts'
 import {
   addressKeysOf,
   decodeDefinition,
@@ -32,6 +32,14 @@ const ATTEMPTS_MAX = 64
 const CACHE_LAG_MS_MAX = 5_000
 
 type Elsewhere = (taken: readonly string[]) => Promise<VmDefinition>
+
+interface ChangeOptions extends AbortOptions {
+  /**
+   * Checks the changed VM against all VMs, and returns what to store. It runs again if another VM
+   * is admitted before that is stored.
+   */
+  readonly admit?: (vm: VmDefinition, all: readonly VmDefinition[]) => Promise<VmDefinition>
+}
 
 const codec: RecordCodec<VmDefinition> = {
   encode: encodeDefinition,
@@ -230,11 +238,17 @@ export class VmStore implements AsyncDisposable {
     options: AbortOptions,
   ): Promise<RecordGuard> {
     if (vm.gateways.length === 0) return { alongside: [], conditions: [] }
-    const { modRevision = 0n } = (await this.#state.get(GATEWAY_GUARD_KEY, options)) ?? {}
+    const guard = await this.#admissionGuard(options)
     checkGatewayRoom(vm, await this.list(options), this.#directory)
+    return guard
+  }
+
+  /** It must be read before the VMs that a check counts. */
+  async #admissionGuard(options: AbortOptions): Promise<RecordGuard> {
+    const { modRevision = 0n } = (await this.#state.get(ADMISSION_GUARD_KEY, options)) ?? {}
     return {
-      alongside: [this.#records.signedPut(GATEWAY_GUARD_KEY, new Uint8Array())],
-      conditions: [{ key: GATEWAY_GUARD_KEY, modRevision }],
+      alongside: [this.#records.signedPut(ADMISSION_GUARD_KEY, new Uint8Array())],
+      conditions: [{ key: ADMISSION_GUARD_KEY, modRevision }],
     }
   }
 
@@ -252,12 +266,16 @@ export class VmStore implements AsyncDisposable {
   async change(
     name: string,
     change: (before: VmDefinition) => VmDefinition | undefined,
-    options: AbortOptions = {},
+    { admit, ...options }: ChangeOptions = {},
   ): Promise<VmDefinition> {
     const decide = async (before: VmDefinition = refuseUnknown(name)) => {
-      const after = change(before)
-      if (after === undefined) return { value: before, isUnchanged: true }
-      const { alongside, conditions } = await this.checkQuota({ before, after }, options)
+      const wanted = change(before)
+      if (wanted === undefined) return { value: before, isUnchanged: true }
+      const guards = admit ? [await this.#admissionGuard(options)] : []
+      const after = admit ? await admit(wanted, await this.list(options)) : wanted
+      guards.push(await this.checkQuota({ before, after }, options))
+      const alongside = guards.flatMap((guard) => guard.alongside)
+      const conditions = guards.flatMap((guard) => guard.conditions)
       const [had, has] = [addressKeysOf(before), addressKeysOf(after)]
       const added = this.#reservations(
         name,

@@ -17,6 +17,19 @@ export const FINDINGS = defineFindings({
       'the memory controller of cgroup v2 to prevent that. Or turn swap off',
     ],
   },
+  /** The host frees a page only if the guest has given up all of its parts of 4 KiB. */
+  'large-pages': {
+    scope: 'network',
+    severity: 'advice',
+    message: 'this machine has pages of {kibibytes} KiB, so guests give less memory back',
+    fix: 'boot a kernel with pages of 4 KiB. On a Raspberry Pi 5: kernel=kernel8.img in config.txt',
+  },
+  'shared-huge-pages': {
+    scope: 'network',
+    severity: 'advice',
+    message: 'this machine uses huge pages for shared memory, so guests give less memory back',
+    fix: 'write never to /sys/kernel/mm/transparent_hugepage/shmem_enabled at each boot',
+  },
   /** See docs/how-to/upgrades.md#renew-guests. */
   'replaced-files': {
     scope: 'network',

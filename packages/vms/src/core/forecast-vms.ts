@@ -50,8 +50,8 @@ export function forecastVms(vms: readonly ForecastVm[], failure: Failure): Short
   return [...shortfalls, ...survivors.flatMap((vm) => replaceHosts(vm, layout, failure))]
 }
 
-const nounOf = ({ name, isProject }: ForecastVm): string =>
-  `the ${isProject ? 'project' : 'VM'} ${name}`
+const nounOf = ({ name, isProject, isStopped }: ForecastVm): string =>
+  `the ${isStopped ? 'stopped ' : ''}${isProject ? 'project' : 'VM'} ${name}`
 const stopped = (message: string): Shortfall => ({ severity: 'stopped', message })
 
 function remains({ candidates }: ForecastVm, node: NodeId, gone: Failure['gone']): boolean {

@@ -157,7 +157,8 @@ export class GuestGrant {
     const kernel = Math.min(usual + 2 * STEP_MEBIBYTES, Math.max(usual, seen))
     this.#needs(guest ? guest.total - guest.available + kernel : this.#allocated, now)
     if (asked === undefined || asked !== this.target) return
-    const mebibytes = Math.ceil(Math.max(asked, size, this.#allocated - SLACK_MEBIBYTES))
+    // A host with large pages frees less than the balloon has. The guest must keep its slack there.
+    const mebibytes = Math.ceil(Math.max(asked, size, this.#allocated))
     // An earlier release stands, or frequent readings could outrun slow checkpoints.
     if (mebibytes < (this.#held ?? 0)) this.#release ??= { mebibytes, at: now }
   }

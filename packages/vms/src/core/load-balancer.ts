@@ -41,6 +41,11 @@ export class LoadBalancer {
     return this.#due.length > 0
   }
 
+  /** The machines that are full, but have not been observed as full for long enough. */
+  get measured(): NodeId[] {
+    return [...this.#fullSince.keys()].filter((node) => !this.#due.includes(node))
+  }
+
   /** Returns the move to make now, if any. Store {@link withDeparture} before it begins. */
   choose(vms: readonly BalancedVm[], unixMs: UnixMs): PlannedMove | undefined {
     if (!vms.every(isProtected)) return undefined

@@ -30,6 +30,8 @@ const MARGIN = 0.15
 const RELIEF_MIN: Figures = { memory: 128, cpu: 100 }
 /** How much lower the peak must be to justify a new host, which needs a full copy. */
 const COPY_COST = 0.05
+/** The most guests of a machine whose stay is explained. */
+const EXPLAINED_MAX = 3
 const NOUNS = { memory: 'memory', cpu: 'CPU time' } as const
 
 export interface LoadPolicy<Vm> {
@@ -84,7 +86,9 @@ export function planLoadMoves<Vm extends SurveyedVm>(
   return {
     moves,
     obstacles: [
-      ...stuck.map((spot) => `${describeSpot(spot)}, but no move would relieve it.`),
+      ...stuck.map(
+        (spot) => `${describeSpot(spot)}, but no move would relieve it.${planner.explain(spot)}`,
+      ),
       ...unknown.map((node) =>
         loads.has(node)
           ? `${node} is left out: it measures for a minute after it starts or its guests change.`
@@ -94,7 +98,8 @@ export function planLoadMoves<Vm extends SurveyedVm>(
   }
 }
 
-const percent = (share: number): string => `${Math.round(100 * share)} %`
+/** Programs that wait for a CPU can want more than all of it. */
+const percent = (share: number): string => `${Math.round(100 * Math.min(1, share))} %`
 
 function describeSpot({ node, resource, share }: HotSpot): string {
   return `${node} needs ${percent(share)} of its ${NOUNS[resource]}`
@@ -138,6 +143,7 @@ class LoadPlanner<Vm extends SurveyedVm> {
         Number(move.kind === 'guest' && vm.survive === 'disk')
       const [best] = [...this.#unmoved]
         .flatMap((vm) => this.#optionsOf(vm, spot))
+        .filter((option) => typeof option !== 'string')
         .sort((one, other) => reboots(one) - reboots(other) || one.cost - other.cost)
       if (best === undefined) continue
       this.#assume(best)
@@ -147,20 +153,37 @@ class LoadPlanner<Vm extends SurveyedVm> {
     return undefined
   }
 
-  #optionsOf(vm: Vm, { node: from, resource, share }: HotSpot): Option<Vm>[] {
+  /** Returns a sentence for each of the first guests on the machine, which says why it stays. */
+  explain(spot: HotSpot): string {
+    const guests = [...this.#unmoved].filter(({ active }) => active === spot.node)
+    const sentences = guests.slice(0, EXPLAINED_MAX).map((vm) => {
+      const reasons = new Set(this.#optionsOf(vm, spot).filter((one) => typeof one === 'string'))
+      return ` ${vm.name} stays: ${[...reasons].join('; ') || 'no other machine hosts VMs'}.`
+    })
+    return sentences.join('')
+  }
+
+  /** Returns for each other machine the move to it, or the reason against that. */
+  #optionsOf(vm: Vm, { node: from, resource, share }: HotSpot): (Option<Vm> | string)[] {
     if (!vm.hosts.includes(from)) return []
     // A standby frees little, and its move is a full copy.
     if (from !== vm.active && share < FULL[resource]) return []
     const candidates = this.#layout.candidatesOf(vm)
-    return candidates.flatMap(({ node: to }) => {
+    const others = candidates.filter(({ node }) => node !== from)
+    return others.map(({ node: to }) => {
       const move = { kind: from === vm.active ? 'guest' : 'standby', name: vm.name, from, to }
-      const isOpen = this.#shares.has(to) && !this.#relieved.has(to)
-      const amounts = isOpen ? this.#amountsOf(vm, move) : undefined
-      if (amounts === undefined || amounts[resource] < RELIEF_MIN[resource]) return []
+      if (this.#relieved.has(to)) return `${to} is busy itself`
+      const amounts = this.#shares.has(to) ? this.#amountsOf(vm, move) : undefined
+      if (amounts === undefined) return `its cost on ${to} is not measured yet`
+      if (amounts[resource] < RELIEF_MIN[resource])
+        return `its move would free too little ${NOUNS[resource]}`
       const [source, target] = [this.#after(from, amounts, -1), this.#after(to, amounts, 1)]
       const other = resource === 'cpu' ? 'memory' : 'cpu'
-      if (target[resource] > share - MARGIN || target[other] >= FULL[other]) return []
-      if (!isPermitted({ ...vm, candidates }, move) || !this.#policy.allows(vm, move)) return []
+      if (target[resource] > share - MARGIN) return `${to} has too little ${NOUNS[resource]} left`
+      if (target[other] >= FULL[other]) return `${to} has too little ${NOUNS[other]} left`
+      const refusal = whyNotPermitted({ ...vm, candidates }, move)
+      if (refusal !== undefined) return refusal
+      if (!this.#policy.allows(vm, move)) return 'it does not move by itself now'
       const peak = Math.max(source[resource], target[resource])
       const cost = peak + (vm.hosts.includes(to) ? 0 : COPY_COST)
       return { vm, move, amounts, cost, targetShare: target[resource] }
@@ -206,16 +229,23 @@ function afterMove<Vm extends SurveyedVm>(vm: Vm, { kind, from, to }: Move): Vm 
   return { ...vm, hosts, active, standbys: hosts.filter((node) => node !== active) }
 }
 
-/** Returns true if a move is possible, suits the VM's rules, and would not be undone by them. */
-function isPermitted(vm: SurveyedVm, move: Move): boolean {
-  if (whyNotMoved(vm, move) !== undefined) return false
+/** Says why a move is impossible, does not suit the VM's rules, or would be undone by them. */
+function whyNotPermitted(vm: SurveyedVm, move: Move): string | undefined {
+  const impossible = whyNotMoved(vm, move)
+  if (impossible !== undefined) return impossible
   const { hosts, candidates } = vm
   const hostOf = (node: NodeId): HostCandidate => candidates.find((one) => one.node === node)!
   const [from, to] = [hostOf(move.from), hostOf(move.to)]
-  if ((whyNotNew(to) ?? to.failure) !== undefined || compareVerdicts(to, from) > 0) return false
+  const unable = whyNotNew(to) ?? to.failure
+  if (unable !== undefined) return `${to.node} cannot host it: ${unable}`
+  const byRules = `its rules keep it from ${to.node}`
+  if (compareVerdicts(to, from) > 0) return byRules
   // Load is no reason to change the distance to clients, or the sites that may fail.
-  if (to.siting?.site !== from.siting?.site) return false
+  if (to.siting?.site !== from.siting?.site) return `${to.node} is in another site`
   // A VM that lacks a standby needs the next suitable machine in addition.
-  if (!hosts.includes(to.node) && (hosts.length <= vm.backups || to.rivals > 0)) return false
-  return planVmMoves([afterMove(vm, move)]).moves.every((next) => next.from !== to.node)
+  const isNew = !hosts.includes(to.node)
+  if (isNew && hosts.length <= vm.backups) return 'it lacks a standby'
+  if (isNew && to.rivals > 0) return byRules
+  const { moves } = planVmMoves([afterMove(vm, move)])
+  return moves.some((next) => next.from === to.node) ? byRules : undefined
 }

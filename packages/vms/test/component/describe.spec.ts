@@ -1,6 +1,7 @@
 import type { NodeId } from '@mycelium/interface'
 import { expect, test } from 'vitest'
 import { describeVm, withPowerCut } from '../../src/component/describe.ts'
+import { isAwaitedIn, memoryDetails } from '../../src/component/grants/offers.ts'
 import { detailsOfReports, reportIn } from '../../src/component/health/file-reports.ts'
 import type { VmView } from '../../src/component/leases/vm-view.ts'
 import { someVm } from '../some-vm.ts'
@@ -179,4 +180,16 @@ test('a standby to which data flows shows its progress instead of its last failu
   const now = runs({ state: 'running', inSync: [] })
   const { message } = describeVm({ voterCount: 3, gateway: undefined }, vm, now, hosts)
   expect(message).toBe('unprotected: copying to b: 40 %')
+})
+
+test('a guest whose host says that it waits for memory is starting, with that cause', () => {
+  const details = memoryDetails(new Map(), true, ['db'])
+  const host = { node: a, vms: 0, rivals: 0, isGateway: false, cores: 2 }
+  const hosts = [{ ...host, awaitsMemory: isAwaitedIn(details, 'db') }]
+  const now = runs({ state: 'running', inSync: [] })
+  expect(describeVm({ voterCount: 3, gateway: undefined }, db, now, hosts)).toMatchObject({
+    state: 'starting',
+    message: 'waits for the memory to boot on a',
+  })
+  expect(isAwaitedIn(details, 'web')).toBe(false)
 })

@@ -297,3 +297,17 @@ describe('a namespace', () => {
     }
   })
 })
+
+it('admits only one of two VMs that start at once on different nodes', async () => {
+  for (const name of ['db', 'web']) await here.create(someVm({ name, isStopped: true }))
+  const admit = async (vm: VmDefinition, all: readonly VmDefinition[]): Promise<VmDefinition> => {
+    await pause(1_000, new AbortController().signal, clock)
+    if (all.some(({ isStopped }) => !isStopped)) throw new Error('there is no room')
+    return vm
+  }
+  const start = (store: VmStore, name: string) =>
+    store.change(name, (vm) => ({ ...vm, isStopped: false }), { admit })
+  const outcomes = Promise.allSettled([start(here, 'db'), start(there, 'web')])
+  await clock.advance(60_000)
+  expect((await outcomes).map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected'])
+})

@@ -31,7 +31,8 @@ it.each<[Partial<VmSketch>, string]>([
   [{ rules: { require: ['b'] } }, 'has no standby: no other machine meets its --require'],
   [{ rules: { require: ['b'] }, holdsOutput: true }, 'stopped: the VM db has no standby, and so'],
   [{ gateways: ids('a') }, 'stopped: the VM db has no gateway'],
-  [{ hosts: 'a', isStopped: true, hasDisk: true }, 'cannot start: no other machine has its disk'],
+  [{ hosts: 'a', isStopped: true, hasDisk: true }, 'the stopped VM db cannot start: no other'],
+  [{ hosts: 'abc', isStopped: true, hasDisk: true }, 'the stopped VM db has 1 of 2 standbys'],
 ])('a VM with %j', (more, message) => {
   expect(without('a', THREE, { name: 'db', hosts: 'ab', ...more })).toEqual([
     expect.stringContaining(message),

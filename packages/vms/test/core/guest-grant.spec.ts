@@ -60,3 +60,15 @@ it('leaves the balloon of an idle guest alone while its share swings a little', 
   })
   expect(targets).toEqual([512, 480, 480, 480, 480, 608])
 })
+
+it('keeps its slack on a host that frees less than the balloon has', () => {
+  const grant = booted()
+  grant.review()
+  answer(grant, 320, 1)
+  grant.sampled(420, 0, 2)
+  grant.read({ asked: 320, size: 320, guest: { total: 264, available: 150 } }, 3)
+  grant.checkpointed(4)
+  expect(grant.claim([], 5)).toMatchObject({ heldMebibytes: 420 })
+  grant.sampled(421, 0, 6)
+  expect(grant.isExceeded).toBe(false)
+})

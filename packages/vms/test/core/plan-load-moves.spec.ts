@@ -36,9 +36,22 @@ it('gives a machine that has returned its part of the guests', () => {
 it('does not move a load that would fill the next machine, and says so', () => {
   expect(plan(THREE, { ...one, cpu: 1_900 })).toEqual({
     moves: [],
-    obstacles: ['a needs 95 % of its CPU time, but no move would relieve it.'],
+    obstacles: [
+      'a needs 95 % of its CPU time, but no move would relieve it. one stays: ' +
+        'b has too little CPU time left; c has too little CPU time left.',
+    ],
   })
   expect(moves(TWO, { ...one, cpu: 400 }, { ...two, cpu: 400 })).toEqual([])
+})
+
+it('names the rule that keeps a guest, and no share above all', () => {
+  const kept = { cpu: 1_500, rules: { prefer: ['a'] } }
+  expect(
+    plan(TWO, { ...one, ...kept }, { ...two, cpu: 1_500, survive: 'restart' }).obstacles,
+  ).toEqual([
+    'a needs 100 % of its CPU time, but no move would relieve it. ' +
+      'one stays: its rules keep it from b. two stays: it would lose its volumes.',
+  ])
 })
 
 it('frees memory, also by moving a standby', () => {

@@ -84,3 +84,10 @@ it('the forecast does not count on a standby in another site', () => {
   ])
   expect(without('bd')).toEqual(['the VM db stops: it has no standby in sync elsewhere'])
 })
+
+it('a standby does not leave during a drain if its guest requires the label of the site', () => {
+  const home = { ...HOME, labels: ['site-home'] }
+  const drained = { b: home, d: { ...home, isDemoted: true } }
+  expect(planned({ hosts: 'b' }, drained)).toBe('ba')
+  expect(planned({ hosts: 'b', rules: { require: ['site-home'] } }, drained)).toBe('b')
+})

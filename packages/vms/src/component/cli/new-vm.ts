@@ -1,7 +1,13 @@
 /** Creates a VM from the CLI and reports progress until it is reachable. */
 import { setTimeout } from 'node:timers/promises'
 import { NotReadyError } from '@mycelium/component'
-import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import {
+  acceptLosses,
+  type CommandContext,
+  isAsked,
+  type NodeOptions,
+  pathsOf,
+} from '@mycelium/component/cli'
 import { execute, type CommandOptions, type CommandResult } from '../commands.ts'
 import { warningLine } from './warning-line.ts'
 import { ignoredDelay } from '../../core/delay-texts.ts'
@@ -20,6 +26,28 @@ const BOOT_MS_MAX = 120_000
 const WAIT_SECONDS = 10
 
 type Vm = CommandResult<'vm.create'>['vm']
+
+/**
+ * Asks at a terminal before a VM takes memory that other programs use, or is emulated because of a
+ * default. A script gets the same warnings with the new VM. Resolves to false if the user declines.
+ */
+export async function acceptCosts(
+  input: CommandOptions<'vm.create'>,
+  options: NodeOptions & { readonly yes?: boolean; readonly isModeChosen: boolean },
+  context: CommandContext,
+): Promise<boolean> {
+  if (!isAsked(options, context)) return true
+  const plan = await execute('vm.plan', input, { paths: pathsOf(options), signal: context.signal })
+  return await acceptLosses(costsToAccept(plan, options), options, context)
+}
+
+export function costsToAccept(
+  { crowded = [], emulationCost }: Pick<CommandResult<'vm.plan'>, 'crowded' | 'emulationCost'>,
+  { isModeChosen }: { readonly isModeChosen: boolean },
+): string[] {
+  if (isModeChosen || emulationCost === undefined) return crowded
+  return [...crowded, `with --survive memory ${emulationCost}. With --survive disk it gets KVM`]
+}
 
 /** Creates a VM, and prints the progress of building its image meanwhile. */
 export async function createVm(

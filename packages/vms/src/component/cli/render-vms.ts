@@ -25,10 +25,12 @@ export function renderList(
 }
 
 export function renderChanged(
-  { vm }: { readonly vm: Vm },
+  { vm, project }: { readonly vm: Vm } & Pick<CommandResult<'vm.change'>, 'project'>,
   typed: CommandContext['typed'],
 ): readonly string[] {
-  return renderVms([vm], typed)
+  if (project === undefined) return renderVms([vm], typed)
+  const details = project.state === 'running' ? [] : [typed(`See why: mycelium ps ${vm.name}`)]
+  return [`${vm.name} is ${project.state}`, ...project.urls, ...details].map(plain)
 }
 
 export function renderVms(vms: readonly Vm[], typed: CommandContext['typed']): readonly string[] {

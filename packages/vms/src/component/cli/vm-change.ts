@@ -18,7 +18,7 @@ export interface ChangeOptions extends NodeOptions, Pick<Input, 'cpus' | 'diskBu
 export async function changeVm(
   name: string,
   { memory, cpus, disk, diskBus, nic, maxDelay, ...options }: ChangeOptions,
-  { signal, note }: CommandContext,
+  { signal, note, progress }: CommandContext,
 ): Promise<CommandResult<'vm.change'>> {
   if ((memory ?? cpus ?? disk ?? diskBus ?? nic ?? maxDelay) === undefined) {
     throw new UsageError(
@@ -29,11 +29,14 @@ export async function changeVm(
   const { vm } = await execute('vm.show', { name }, init)
   // A project's next deploy keeps its disk and its target, and its owner may lack the Compose file.
   const isKept = (memory ?? cpus ?? diskBus ?? nic) === undefined
-  if (!(isKept && vm.belongsTo?.startsWith('project '))) checkUnowned(vm)
+  const awaitsProject = isKept && vm.belongsTo?.startsWith('project ')
+  if (!awaitsProject) checkUnowned(vm)
+  else if (vm.state === 'running' && (disk ?? 0) > (vm.diskMebibytes ?? 0))
+    progress(`restarting the guest of ${name}, and waiting for its services`)
   const devices = { ...(diskBus && { diskBus }), ...(nic && { networkModel: nic }) }
   const input = { name, memoryMebibytes: memory, cpus, diskMebibytes: disk, ...devices }
   const target = { maxDelayMs: maxDelay }
-  const changed = await execute('vm.change', { ...input, ...target }, init)
+  const changed = await execute('vm.change', { ...input, ...target, awaitsProject }, init)
   for (const line of ignoredDelay(target, changed.vm)) note(warningLine(line))
   if (maxDelay !== undefined) {
     const { maxDelayMs } = changed.vm

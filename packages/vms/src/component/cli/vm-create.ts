@@ -1,4 +1,4 @@
-import { EXIT_OK, UsageError } from '@mycelium/component'
+import { EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
 import {
   type Act,
   addNodeOptions,
@@ -10,6 +10,7 @@ import {
   pathsOf,
   repeated,
   rulesIn,
+  yesOption,
 } from '@mycelium/component/cli'
 import type { PlacementRules } from '@mycelium/component/core'
 import { type Command, Option } from 'commander'
@@ -54,6 +55,7 @@ interface CreateOptions extends NodeOptions, PlacementRules {
   readonly address?: string
   readonly network: boolean
   readonly lanDevice?: true
+  readonly yes?: true
   readonly ports?: string
   readonly ttl: number
   readonly mbit?: number
@@ -114,14 +116,16 @@ export function addCreate(vm: Command, act: Act): void {
     .option('--best-effort', 'never pause the VM; clients may see output that a failover undoes')
   addFailureOptions(addRuleOptions(create))
   addOwnLoaderOptions(create)
-  addNodeOptions(create).action(
+  addNodeOptions(create.addOption(yesOption())).action(
     act(async ({ cloudInit, sshKey, ...given }: CreateOptions & CloudOptions, context) => {
       const name = checkArgument(create.args[0] ?? '', vmName)
       const { input, options } = readCreateOptions(name, given)
       const { readCloudOptions } = await import('./cloud-options.ts')
-      const { createVm, describeNewVm } = await import('./new-vm.ts')
+      const { acceptCosts, createVm, describeNewVm } = await import('./new-vm.ts')
       const cloud = await readCloudOptions({ cloudInit, sshKey })
       const wanted = { ...(sshKey && input.network && { ports: [SSH_PORT] }), ...input, ...cloud }
+      const isModeChosen = create.getOptionValueSource('survive') !== 'default'
+      if (!(await acceptCosts(wanted, { ...given, isModeChosen }, context))) return EXIT_FAILED
       const made = await createVm(wanted, options, context)
       for (const warning of made.warnings ?? []) context.note(warningLine(warning))
       await noteSharing(made, input.apartFrom ?? [], options, context)

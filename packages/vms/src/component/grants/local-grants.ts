@@ -159,7 +159,10 @@ export class LocalGrants implements Disposable {
       const needed = isElastic(vm) ? this.#ledger.neededBy(vm.id) : undefined
       return needed === undefined ? [] : [[vm.name, needed] as const]
     })
-    this.#deps.hosting.memory = memoryDetails(new Map(needs), this.#ledger.isShort)
+    const waiting = this.#hosts.states.flatMap(([vm, { memory }]) =>
+      memory === 'awaited' ? vm : [],
+    )
+    this.#deps.hosting.memory = memoryDetails(new Map(needs), this.#ledger.isShort, waiting)
     const outdated = this.#ledger.outdated()
     const vms = this.#vms.filter(({ id }) => outdated.includes(id))
     for (const node of new Set(vms.flatMap((vm) => this.#reachableHosts(vm)))) {

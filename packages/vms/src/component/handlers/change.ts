@@ -1,6 +1,6 @@
 /** Handles `vm.change`, which changes a VM's settings and keeps its disk, and `vm.reboot`. */
 import { isDeepStrictEqual } from 'node:util'
-import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
+import { ConflictError, type NodeContext, NotReadyError, UsageError } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { checkPrivate } from '@mycelium/lan'
 import type { CommandInput, CommandResult } from '../commands.ts'
@@ -83,7 +83,8 @@ export async function vmChange(
       now.isStopped ? changed : { ...stoppedOn(changed, active), startsAgain: true },
     )
   }
-  const { startsAgain = false, shape = 0 } = await vms.definitions.change(name, change, options)
+  const after = await vms.definitions.change(name, change, options)
+  const { startsAgain = false, shape = 0 } = after
   let ended: VmView | undefined
   if (startsAgain) {
     const isDone = (now = vms.definitions.get(name)): boolean =>
@@ -93,7 +94,8 @@ export async function vmChange(
     await startAgain(vms, name, options)
   }
   const vm = await describeNow(vms, await definitionOf(vms, name))
-  return { vm: active ? withPowerCut(vm, before, ended) : vm, isRestarted: startsAgain }
+  const same = isDeepStrictEqual(after, before) && { isUnchanged: true }
+  return { vm: active ? withPowerCut(vm, before, ended) : vm, isRestarted: startsAgain, ...same }
 }
 
 /** Returns the changed field if the request adds or removes the VM's card on the LAN. */
@@ -249,4 +251,19 @@ async function checkRoom(vms: VmManager, before: VmDefinition, vm: VmDefinition)
   const { active = vm.hosts[0] } = await vms.leases.view(vm.name)
   if (candidates.every((one) => hasRoom(one, vm, one.node === active ? 'active' : 'backup'))) return
   throw new NotReadyError(describeLack({ ...vm, candidates }), { fix: 'choose a smaller --memory' })
+}
+
+/** Waits for the services of a project whose guest a change has rebooted, if it was asked to. */
+export async function withProject(
+  { call }: Pick<NodeContext, 'call'>,
+  { name, awaitsProject }: CommandInput<'vm.change'>,
+  changed: CommandResult<'vm.change'>,
+  options: AbortOptions,
+): Promise<CommandResult<'vm.change'>> {
+  if (!awaitsProject || !changed.isRestarted) return changed
+  const { projects } = (await call('project.list', { name, awaitsBoot: true }, options)) as {
+    readonly projects: readonly NonNullable<CommandResult<'vm.change'>['project']>[]
+  }
+  const [project] = projects
+  return { ...changed, ...(project && { project: { state: project.state, urls: project.urls } }) }
 }

@@ -45,11 +45,16 @@ export async function vmCreate(
   given: CommandInput<'vm.create'>,
   options: ActorOptions,
 ): Promise<CommandResult<'vm.create'>> {
-  const input = inNamespace(given, options)
+  const input = withResolvedRules(vms, inNamespace(given, options))
   checkNewName(input)
-  const find = () => vms.images[input.systemDisk ? 'findSystem' : 'find'](input.image, options)
+  const find = async (): Promise<FoundImage> => {
+    // A build takes minutes, so a lack of room is refused first. A manifest is fitted to the room.
+    if (!input.fits && !(await vms.images.findMade(input.image, input)))
+      await platformFor(vms, input, options)
+    return await vms.images[input.systemDisk ? 'findSystem' : 'find'](input.image, options)
+  }
   const { view } = await vms.leases.view(input.name)
-  const definition = await defineVm(vms, withResolvedRules(vms, input), { ...options, find })
+  const definition = await defineVm(vms, input, { ...options, find })
   const crowded = whyCrowded(definition, await vms.findHosts(definition, options))
   if (definition.volume) await vms.volumes.prepareNew(definition, options)
   const vm = definition.volume
@@ -301,13 +306,15 @@ function costsOf(
   { platform, hosts, candidates }: PlatformPlan,
 ): Pick<
   CommandResult<'vm.plan'>,
-  'warnings' | 'hashPauseMs' | 'emulationCost' | 'link' | 'siteDelay'
+  'warnings' | 'crowded' | 'hashPauseMs' | 'emulationCost' | 'link' | 'siteDelay'
 > {
   const keepsAccelerator = input.accelerator !== undefined
   const vm = { ...input, ...platform, keepsAccelerator, hosts: [...hosts] }
   const cost = hashCostOf(vm, candidates)
+  const crowded = whyCrowded(vm, candidates)
   return {
     ...hostWarnings(vm, candidates),
+    ...(crowded.length > 0 && { crowded }),
     ...linkOf(vm, candidates),
     ...distanceOf(vm, candidates),
     ...(cost && { hashPauseMs: cost.pauseMs }),

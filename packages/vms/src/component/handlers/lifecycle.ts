@@ -87,7 +87,7 @@ export async function vmStop(
   { name, force = false }: CommandInput<'vm.stop'>,
   options: AbortOptions,
 ): Promise<CommandResult<'vm.stop'>> {
-  await definitionOf(vms, name)
+  const before = await definitionOf(vms, name)
   // This refuses before anything has changed, if no host answers.
   if (!force) await vms.survey.isEnded(await vms.leases.lastGrant(name))
   const { active } = await vms.leases.view(name)
@@ -107,6 +107,7 @@ export async function vmStop(
   if (definition.disk) await writeOff(vms, definition, force)
   const ended = await vms.leases.view(name)
   const vm = await describeNow(vms, definition, ended)
+  if (!active && !reservesMemory(before)) return { vm, isUnchanged: true }
   return { vm: active && !force ? withPowerCut(vm, definition, ended) : vm }
 }
 
@@ -195,7 +196,8 @@ export async function vmStart(
     })
   }
   const definition = await orderBoot(vms, { before, now, isAgain }, options)
-  return { vm: await describeNow(vms, definition, now) }
+  const vm = await describeNow(vms, definition, now)
+  return before.isStopped ? { vm } : { vm, isUnchanged: true }
 }
 
 /** Chooses the hosts of a stopped VM, and tells them to boot it. */
@@ -207,8 +209,10 @@ export async function orderBoot(
   const { name } = before
   await vms.volumes.prepare(before, options)
   const planned = await planBoot(vms, before)
-  if (!reservesMemory(before))
-    planned.hosts = checkRoomToBoot({ ...before, ...planned }, await vms.findHosts(before, options))
+  const admit = async (vm: VmDefinition, all: readonly VmDefinition[]): Promise<VmDefinition> => {
+    const hosts = checkRoomToBoot(vm, await vms.findHosts(before, { ...options, all }))
+    return { ...vm, hosts }
+  }
   const definition = await vms.definitions.change(
     name,
     (latest) => {
@@ -222,7 +226,7 @@ export async function orderBoot(
       const started = { ...undone(latest), ...planned, isStopped: false, startsAgain: undefined }
       return withVersion({ ...started, isNew, bootEpoch, isStopForced: undefined })
     },
-    options,
+    reservesMemory(before) ? options : { ...options, admit },
   )
   await vms.volumes.follow(definition, options)
   return definition

@@ -47,7 +47,7 @@ export class DiskCheck {
   #state: DiskState | undefined
   /** When the files were last written. It is read only while they are outdated. */
   #writtenAt: UnixMs | undefined
-  /** True once the copy has been seen here, so that its absence is a fault. */
+  /** True once a whole copy has been seen here, so that its absence is a fault. */
   #isExpected = false
   /** Acts like {@link #isExpected} if the first read of the lease shows that the VM has run. */
   #wasHosted: boolean
@@ -89,10 +89,11 @@ export class DiskCheck {
     this.#state = state
     const isOlder = this.report === 'lacking' && this.#state && this.#state.kind !== 'incomplete'
     this.#writtenAt = isOlder ? await readDiskTime(this.#disk).catch(() => undefined) : undefined
-    this.#isExpected ||= this.#state !== undefined && !this.#deps.copies.isOpen(vm)
+    const isFilled = state !== undefined && state.kind !== 'incomplete'
+    this.#isExpected ||= isFilled && !this.#deps.copies.isOpen(vm)
     if (this.#state === undefined && this.#isExpected) this.missed(vm)
     else if (this.#deps.hostState(vm.name)?.isDiskMissing) this.missed(vm)
-    else if (this.#state && this.#state.kind !== 'incomplete') {
+    else if (isFilled) {
       this.#fault.repaired(FINDINGS['disk-repaired']({ vm: vm.name, folder: this.#disk.folder }))
     }
     void this.#readLease(vm)

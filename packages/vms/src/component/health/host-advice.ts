@@ -1,8 +1,9 @@
-/** Watches what the machine does to host processes: updates of their files, and swap. */
+/** Watches what the machine does to host processes: updates of their files, swap and pages. */
 import { readFile } from 'node:fs/promises'
 import type { Directory, Finding, Offer } from '@mycelium/component'
 import type { Clock, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
+import { pageAdvice } from '../../core/host-pages.ts'
 import { REPLACED_FILES_SERVICE, replacedFilesAdvice } from '../../core/replaced-files.ts'
 import { cgroupsAbove, swapAdvice } from '../../core/swap.ts'
 import type { LocalHost } from '../reconciler/local-host.ts'
@@ -26,7 +27,9 @@ export class HostAdvice {
   readonly #deps: HostAdviceDeps
   /** A process keeps a replaced file until it ends, and its successor is another object. */
   readonly #outdated = new WeakSet<Host>()
-  #swap: Finding | undefined
+  #ofMemory: readonly (Finding | undefined)[] = []
+  /** The page size never changes, and reading it walks all mappings, so that is done once. */
+  #mappings: string | undefined
 
   constructor(deps: HostAdviceDeps) {
     this.#deps = deps
@@ -43,7 +46,13 @@ export class HostAdvice {
       if (await runsReplacedFiles(host)) this.#outdated.add(host)
       else this.#outdated.delete(host)
     }
-    this.#swap = hosts.length > 0 ? await checkSwap() : undefined
+    this.#ofMemory = hosts.length > 0 ? [await checkSwap(), ...(await this.#checkPages())] : []
+  }
+
+  async #checkPages(): Promise<Finding[]> {
+    this.#mappings ??= /^KernelPageSize:.*/m.exec(await read('/proc/self/smaps'))?.[0] ?? ''
+    const sharedHugePages = await read('/sys/kernel/mm/transparent_hugepage/shmem_enabled')
+    return pageAdvice({ mappings: this.#mappings, sharedHugePages })
   }
 
   /** Tells the other nodes of this machine's guests that run replaced files. */
@@ -59,7 +68,7 @@ export class HostAdvice {
       .filter(({ node, isReached }) => node !== self && isReached)
       .map(({ node, details }) => ({ node, vms: details?.['vms'] ?? [] }))
     const replaced = replacedFilesAdvice([{ node: self, vms: this.#ownOutdated() }, ...others])
-    return [replaced, this.#swap].filter((one) => one !== undefined)
+    return [replaced, ...this.#ofMemory].filter((one) => one !== undefined)
   }
 
   #ownOutdated(): string[] {
@@ -67,9 +76,10 @@ export class HostAdvice {
   }
 }
 
+/** Each file is absent if the kernel lacks its feature. */
+const read = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '')
+
 async function checkSwap(): Promise<Finding | undefined> {
-  // Each file is absent if the kernel lacks its feature.
-  const read = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '')
   const groups = cgroupsAbove(await read('/proc/self/cgroup'))
   return swapAdvice({
     swaps: await read('/proc/swaps'),

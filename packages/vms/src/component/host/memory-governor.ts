@@ -10,7 +10,7 @@ import type { StateReporter } from './state-reporter.ts'
 
 const MEBIBYTE = 2 ** 20
 /** A boot that waits longer for memory is reported. Others need a moment to give theirs back. */
-const PATIENCE_MS = 30_000
+const PATIENCE_MS = 10_000
 /** The errors of a QEMU that has ended, after which this host ends or gets a new lease. */
 const GONE: ReadonlySet<string> = new Set(['ERR_ENDOPHYTE_QMP_LOST', 'ERR_ENDOPHYTE_CLOSED'])
 

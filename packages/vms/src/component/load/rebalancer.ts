@@ -25,7 +25,11 @@ export async function runRebalancer(deps: RebalancerDeps, signal: AbortSignal): 
   const balancer = new LoadBalancer()
   const init = { name: 'rebalancing', intervalMs: OBSERVE_MS, signal }
   await new ReconcileLoop(deps, init).run(async () => {
-    if (!balancer.observe(isLeader() ? await loads() : new Map(), clock.now())) return
+    const before = balancer.measured
+    const isDue = balancer.observe(isLeader() ? await loads() : new Map(), clock.now())
+    for (const node of balancer.measured.filter((one) => !before.includes(one)))
+      deps.logger.log('info', 'a full machine is measured before a VM moves', { node })
+    if (!isDue) return
     const planned = balancer.choose(await survey({ signal }), clock.unixMs())
     if (planned === undefined || !(await isNetworkProtected(deps, { signal }))) return
     const { message, ...move } = planned

@@ -64,7 +64,7 @@ export class KnownNodes {
   async findHosts(
     placement: Placement,
     vm: VmToPlace,
-    { signal }: AbortOptions = {},
+    { signal, all }: AbortOptions & { readonly all?: readonly VmDefinition[] } = {},
   ): Promise<readonly KnownHost[]> {
     const { clock, hosting, membership } = this.#deps
     const end = AbortSignal.any([this.#stopped, ...(signal ? [signal] : [])])
@@ -72,7 +72,7 @@ export class KnownNodes {
     const until = clock.now() + OFFER_MS_MAX
     for (;;) {
       end.throwIfAborted()
-      const hosts = await placement.hosts(vm)
+      const hosts = await placement.hosts(vm, all)
       const isTold = hosts.some(({ node }) => node === membership.node)
       if (isTold || hosting.abilities === undefined || clock.now() >= until) return hosts
       await pause(POLL_INTERVAL_MS, end, clock)

@@ -338,7 +338,10 @@ export class VmManager implements AsyncDisposable {
   }
 
   /** Returns the hosts for a boot, as {@link KnownNodes.findHosts} does, with their load. */
-  async findHosts(vm: VmToPlace, options?: AbortOptions): Promise<readonly KnownHost[]> {
+  async findHosts(
+    vm: VmToPlace,
+    options?: Parameters<KnownNodes['findHosts']>[2],
+  ): Promise<readonly KnownHost[]> {
     const hosts = await this.#nodes.findHosts(this.placement, vm, options)
     const loads = await this.loads.ask()
     return hosts.map((host) => withLoad(host, loads.get(host.node)))

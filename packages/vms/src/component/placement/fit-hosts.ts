@@ -39,6 +39,8 @@ export interface KnownHost extends HostCandidate {
   readonly links?: readonly { readonly hosts: readonly NodeId[]; readonly bytesPerSecond: number }[]
   /** Its report on this VM's delay, if it runs the VM. */
   readonly delay?: DelayReport
+  /** True if this VM waits there for the memory to boot. */
+  readonly awaitsMemory?: boolean
 }
 
 /** The properties of a guest that decide where it can run. */

@@ -32,7 +32,7 @@ import { dependsOnActive, judgeHosts, type KnownHost, TOO_OLD } from './fit-host
 import { delaysIn } from '../health/delay-reports.ts'
 import { reportIn } from '../health/file-reports.ts'
 import { type Holders, hostCandidates, readHolders, withHolders } from './host-candidates.ts'
-import { isShortIn, needIn } from '../grants/offers.ts'
+import { isAwaitedIn, isShortIn, needIn } from '../grants/offers.ts'
 import { refusalIn } from '../hosting/failed-starts.ts'
 
 /** How long the lease holders are cached, since hosts may be planned many times a second. */
@@ -173,6 +173,7 @@ export class Placement {
         ...(unfit && { unfit }),
         ...(failure && { failure }),
         ...(delay && { delay }),
+        ...(isAwaitedIn(details, definition.name) && { awaitsMemory: true }),
       }
       return { ...candidate, ...found, ...(files && { files }), ...(untuned && { untuned }) }
     })
@@ -195,8 +196,9 @@ export class Placement {
   /**
    * Returns the nodes that host VMs, with their trust rank and the memory that other VMs leave
    * free.
+   * @param all - the VMs to count, in place of the cached ones
    */
-  async hosts(vm: VmToPlace): Promise<readonly KnownHost[]> {
+  async hosts(vm: VmToPlace, all?: readonly VmDefinition[]): Promise<readonly KnownHost[]> {
     const { fabric, directory, offersOf, gateways, definitions, trust } = this.#deps
     const recordOf = (node: NodeId) => directory.node(node)
     const hosts = hostCandidates(
@@ -205,7 +207,9 @@ export class Placement {
         vm,
         nodes: offersOf(VMS_SERVICE).map(({ node, details }) => [node, abilitiesIn(details)]),
         gateways: gateways(),
-        vms: definitions().flatMap((one) => (one.name === vm.name ? [] : this.withNeed(one))),
+        vms: (all ?? definitions()).flatMap((one) =>
+          one.name === vm.name ? [] : this.withNeed(one),
+        ),
         holders: await this.#readHolders(),
       },
     )

@@ -32,7 +32,9 @@ async function change(belongsTo: string, wishes: ChangeOptions): Promise<unknown
 
 it("enlarges a project's disk, and changes nothing else of a guest that has an owner", async () => {
   const disk = 6_144
-  expect(await change('project shop 1', { disk })).toMatchObject([{ diskMebibytes: disk }])
+  expect(await change('project shop 1', { disk })).toMatchObject([
+    { diskMebibytes: disk, awaitsProject: true },
+  ])
   await expect(change('project shop 1', { disk, cpus: 2 })).rejects.toThrow('belongs to project')
   await expect(change('backup test', { disk })).rejects.toThrow('belongs to backup')
 })

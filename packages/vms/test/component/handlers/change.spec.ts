@@ -1,6 +1,8 @@
 import type { BootImage } from '@mycelium/images'
 import { beforeEach, expect, it } from 'vitest'
-import { vmChange, vmReboot } from '../../../src/component/handlers/change.ts'
+import { renderChanged } from '../../../src/component/cli/render-vms.ts'
+import { vmChange, vmReboot, withProject } from '../../../src/component/handlers/change.ts'
+import { VMS_HISTORY } from '../../../src/component/history.ts'
 import type { CommandInput } from '../../../src/component/commands.ts'
 import type { VmDefinition } from '../../../src/component/definition.ts'
 import { vmStop } from '../../../src/component/handlers/lifecycle.ts'
@@ -175,4 +177,24 @@ it('a host is told the ports whose connections are not those of clients', () => 
   const here = { diskFolder: '/disks', ttlMsMin: 0 } as Parameters<typeof setupOf>[2]
   const image = { kernelArguments: '' } as BootImage
   expect(setupOf({ ...vm, privatePorts: [2_376] }, image, here).ownPorts).toEqual([2_376])
+})
+
+it("the reboot of a project's guest ends with its services, and shows its addresses", async () => {
+  const project = { state: 'running', urls: ['http://shop.local'] }
+  const asked: unknown[] = []
+  const call = async (...given: unknown[]) => (asked.push(given[1]), { projects: [project] })
+  const finish = (isRestarted: boolean) =>
+    withProject(
+      { call },
+      { name: 'shop', awaitsProject: true },
+      { vm: { name: 'shop' }, isRestarted } as never,
+      {},
+    )
+  expect(await finish(false)).not.toHaveProperty('project')
+  expect(renderChanged(await finish(true), (text) => text)).toEqual([
+    'shop is running',
+    ...project.urls,
+  ])
+  expect(asked).toEqual([{ name: 'shop', awaitsBoot: true }])
+  expect(VMS_HISTORY['vm.change']?.({ name: 'shop' })?.message).toBe('The VM shop was changed.')
 })

@@ -10,3 +10,14 @@ it('a new VM cannot take a reserved name, but the guest of an existing project c
   await expect(create({ name: 'wpad-2' })).rejects.toThrow('passed the check')
   await expect(create({ name: 'wpad', belongsTo: 'project' })).rejects.toThrow('passed the check')
 })
+
+it('refuses a VM for which there is no room before it builds the image', async () => {
+  const vms = {
+    leases: { view: () => ({}) },
+    definitions: { find: () => {} },
+    images: { findMade: () => {}, find: () => Promise.reject(new Error('it builds the image')) },
+    findHosts: () => [],
+  }
+  const input = VM_COMMANDS['vm.create'].input.parse({ name: 'db', image: 'redis', network: false })
+  await expect(vmCreate(vms as never, input, {})).rejects.toThrow('no reachable node can host')
+})

@@ -35,7 +35,10 @@ const vms = {
   definitions: {
     find: () => vm,
     get: () => vm,
-    change: (_: string, to: (now: VmDefinition) => VmDefinition | undefined) => (vm = to(vm) ?? vm),
+    change: async (...[, to, options]: Parameters<VmManager['definitions']['change']>) => {
+      const after = to(vm)
+      return (vm = (after && (await options?.admit?.(after, []))) ?? after ?? vm)
+    },
     until: () => new Promise(() => {}),
   },
   leases: {
@@ -185,6 +188,12 @@ describe('a start', () => {
     vm = { ...vm, startsAgain: true }
     await start()
     expect(vm.isStopped).toBe(false)
+  })
+
+  it('of a running VM says that it has changed nothing', async () => {
+    expect(await start()).toMatchObject({ isUnchanged: true })
+    stopWithFree(564, 512)
+    expect(await start()).not.toHaveProperty('isUnchanged')
   })
 
   it('boots on the host that has room for the guest', async () => {

@@ -14,6 +14,7 @@ import { OUTDATED_MS } from '../../../src/component/health/disk-check.ts'
 import { REPAIRED_SHOWN_MS } from '../../../src/component/health/recent-fault.ts'
 import { CHECK_MS, VmHealth } from '../../../src/component/health/vm-health.ts'
 import type { HostState } from '../../../src/component/channels/host-wire.ts'
+import { DiskCheck } from '../../../src/component/health/disk-check.ts'
 import { someVm } from '../../some-vm.ts'
 
 const [A, B] = ['a', 'b'] as NodeId[] as [NodeId, NodeId]
@@ -75,7 +76,11 @@ class Host {
     return this.health.faults.map((one) => `${one.name}: ${one.message} -> ${one.fix}`).join('\n')
   }
 
-  async put(kind: 'used' | 'replica', fencing: bigint, content = CONTENT): Promise<this> {
+  async put(
+    kind: 'used' | 'replica' | 'incomplete',
+    fencing: bigint,
+    content = CONTENT,
+  ): Promise<this> {
     const { folder } = this.disk
     await mkdir(join(folder, 'volume'), { recursive: true, mode: 0o700 })
     const state = JSON.stringify({ version: 1, kind, fencing: `${fencing}`, epoch: 1 })
@@ -187,6 +192,25 @@ describe('the disk of a stopped VM', () => {
     const host = new Host(B, { wasHosted: true })
     await until(() => host.report !== undefined && host.report !== 'unchecked')
     expect([host.report, host.faults]).toEqual(['good', ''])
+  })
+
+  it('is no fault if a first copy that was never whole is begun again', async () => {
+    vm = { ...vm, isStopped: false }
+    active = A
+    record = { state: 'running', inSync: [] }
+    const disk = diskOf(vm, join(home, B))!
+    const host = await new Host(B).put('incomplete', EPOCH)
+    const view = { name: vm.name, epoch, version: 9n, record: new Uint8Array(1) }
+    const deps = {
+      ...{ clock, self: B, copies: { isOpen: () => false, fetch: () => false } },
+      ...{ view: async () => ({ view, record, active: A }), hostState: () => undefined },
+      ...{ sourcesOf: () => [A], onSetAside: () => {} },
+    }
+    const check = new DiskCheck(deps, disk, true)
+    await check.check(vm)
+    await host.remove()
+    await check.check(vm)
+    expect(check.faults).toEqual([])
   })
 
   it('has an outdated replica replaced after a delay, without a fault', async () => {

@@ -1,5 +1,6 @@
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it, onTestFinished } from 'vitest'
+import { VMS_HISTORY } from '../../../src/component/history.ts'
 import { type RebalancerDeps, runRebalancer } from '../../../src/component/load/rebalancer.ts'
 import { surveyed } from '../../core/layout-kit.ts'
 import { loadsOf } from '../../core/load-kit.ts'
@@ -15,9 +16,13 @@ const BUSY = [
 /** Runs the loop beside a machine that stays full, since each move fails. */
 function start({ isLeader = true, state = 'running', severity = 'weakened' } = {}) {
   const clock = createVirtualClock()
-  const site = { vm: someVm(), moves: [] as unknown[], askCount: 0, clock }
+  const site = { vm: someVm(), moves: [] as unknown[], askCount: 0, clock, logged: [] as string[] }
   const deps = {
-    ...{ clock, logger: { log: () => {} }, isLeader: () => isLeader },
+    ...{
+      clock,
+      logger: { log: (_: string, event: string) => site.logged.push(event) },
+      isLeader: () => isLeader,
+    },
     workload: { survey: () => [{ state }] },
     loads: () => (site.askCount++, loadsOf(NODES, BUSY)),
     survey: () => surveyed(NODES, BUSY).map((vm) => ({ ...vm, leftAt: site.vm.leftAt })),
@@ -39,6 +44,9 @@ it('moves after three minutes, and tries a move that has failed only an hour lat
   const site = start()
   await site.clock.advance(2.5 * MINUTE_MS)
   expect(site.moves).toEqual([])
+  expect(site.logged.map((event) => VMS_HISTORY[event]?.({ node: 'a' })?.message)).toEqual([
+    expect.stringMatching(/^a is full. autoRebalance measures it/),
+  ])
   await site.clock.advance(58 * MINUTE_MS)
   expect(site.moves).toEqual([{ kind: 'guest', name: 'db', from: 'a', to: 'b' }])
   expect(Object.keys(site.vm.leftAt ?? {})).toEqual(['a'])
