@@ -103,7 +103,7 @@ export function offeredSigns(directory: Directory, project: string): Signs | und
 /** Returns the announcement of what a prober misses, unless it misses nothing. */
 export function unansweredOffer(
   project: string,
-  unanswered: Unanswered & { readonly unprobed: readonly string[] },
+  unanswered: Unanswered & { readonly unprobed?: readonly string[] },
 ): Offer | undefined {
   const details = bounded({ ...unanswered })
   if (Object.values(details).flat().length === 0) return undefined

@@ -61,7 +61,7 @@ export const VMS_HISTORY: NonNullable<EventWords['history']> = {
   'a full machine is measured before a VM moves': ({ node = '' }) => ({
     type: 'vm.load-measured',
     subject: node,
-    message: `${node} is full. autoRebalance measures it for three minutes before it moves a guest.`,
+    message: `${node} is full. autoRebalance measures it for three minutes before a guest moves.`,
   }),
   'VM moved for load': ({ vm = '', message = '' }) => ({ type: 'vm.moved', subject: vm, message }),
   'VM is slow': ({ vm = '', why }) => ({
