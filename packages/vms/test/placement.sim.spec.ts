@@ -10,12 +10,12 @@ const SEEDS = shortOrLong(20, 300)
 /** Each bug has the simulation's complaint, a file of the core, the right text and the wrong. */
 const BUGS = [
   ['returns to', 'load-balancer', '!(move.to in within(AWAY_MS, leftAt, unixMs))', 'true'],
-  ['only shifts the load', 'plan-load-moves', 'target[resource] > share - MARGIN ||', ''],
+  ['only shifts the load', 'plan-load-moves', 'target[resource] > share - MARGIN', 'false'],
   ['because of a burst', 'load-balancer', 'now - at >= FULL_MS_MIN', 'true'],
   ['twice within an hour', 'load-balancer', 'within(REST_MS,', 'within(0,'],
   ['is unprotected', 'load-balancer', '!vms.every(isProtected)', 'false'],
   ['is not replicated', 'load-balancer', "survive === 'memory' &&", ''],
-  ['the rules would undo', 'plan-load-moves', 'next.from !== to.node', 'true'],
+  ['the rules would undo', 'plan-load-moves', 'next.from === to.node', 'false'],
   [
     'only shifts the load',
     'plan-load-moves',

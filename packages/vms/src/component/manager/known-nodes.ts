@@ -5,7 +5,7 @@ import { gatewaysIn, POLL_INTERVAL_MS } from '@mycelium/lan'
 import type { GatewayOffer } from '@mycelium/lan/core'
 import type { VmDefinition } from '../definition.ts'
 import type { KnownHost } from '../placement/fit-hosts.ts'
-import type { Placement, VmToPlace } from '../placement/placement.ts'
+import type { HostsOptions, Placement, VmToPlace } from '../placement/placement.ts'
 import type { VmManagerDeps } from './context.ts'
 
 /** How long the offer of a newly started gateway or host may take to become known. */
@@ -64,7 +64,7 @@ export class KnownNodes {
   async findHosts(
     placement: Placement,
     vm: VmToPlace,
-    { signal, all }: AbortOptions & { readonly all?: readonly VmDefinition[] } = {},
+    { signal, ...counted }: AbortOptions & HostsOptions = {},
   ): Promise<readonly KnownHost[]> {
     const { clock, hosting, membership } = this.#deps
     const end = AbortSignal.any([this.#stopped, ...(signal ? [signal] : [])])
@@ -72,7 +72,7 @@ export class KnownNodes {
     const until = clock.now() + OFFER_MS_MAX
     for (;;) {
       end.throwIfAborted()
-      const hosts = await placement.hosts(vm, all)
+      const hosts = await placement.hosts(vm, counted)
       const isTold = hosts.some(({ node }) => node === membership.node)
       if (isTold || hosting.abilities === undefined || clock.now() >= until) return hosts
       await pause(POLL_INTERVAL_MS, end, clock)

@@ -51,7 +51,7 @@ import {
   planLanMac,
   withNewDevices,
 } from '../placement/new-formats.ts'
-import { Placement, type VmToPlace } from '../placement/placement.ts'
+import { type HostsOptions, Placement, type VmToPlace } from '../placement/placement.ts'
 import { screenPurpose, snapshotsPurpose } from '../channels/purposes.ts'
 import { IdleDisks } from '../snapshots/idle-disks.ts'
 import { VmLeases } from '../leases/vm-leases.ts'
@@ -340,7 +340,7 @@ export class VmManager implements AsyncDisposable {
   /** Returns the hosts for a boot, as {@link KnownNodes.findHosts} does, with their load. */
   async findHosts(
     vm: VmToPlace,
-    options?: Parameters<KnownNodes['findHosts']>[2],
+    options?: AbortOptions & HostsOptions,
   ): Promise<readonly KnownHost[]> {
     const hosts = await this.#nodes.findHosts(this.placement, vm, options)
     const loads = await this.loads.ask()

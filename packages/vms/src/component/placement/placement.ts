@@ -49,6 +49,11 @@ export type VmToPlace = Pick<VmDefinition, 'name' | 'apartFrom' | 'rules' | 'tun
     readonly survive?: VmDefinition['survive'] | 'memory'
   }
 
+export interface HostsOptions {
+  /** The VMs to count, in place of the cached ones. */
+  readonly all?: readonly VmDefinition[]
+}
+
 /** What the versions of definitions have added, for those that all of a VM's nodes must read. */
 const FEATURES: ReadonlyMap<number, string> = new Map([
   [8, '--require'],
@@ -196,9 +201,8 @@ export class Placement {
   /**
    * Returns the nodes that host VMs, with their trust rank and the memory that other VMs leave
    * free.
-   * @param all - the VMs to count, in place of the cached ones
    */
-  async hosts(vm: VmToPlace, all?: readonly VmDefinition[]): Promise<readonly KnownHost[]> {
+  async hosts(vm: VmToPlace, { all }: HostsOptions = {}): Promise<readonly KnownHost[]> {
     const { fabric, directory, offersOf, gateways, definitions, trust } = this.#deps
     const recordOf = (node: NodeId) => directory.node(node)
     const hosts = hostCandidates(
