@@ -31,6 +31,7 @@ const PLANTED: Readonly<Record<string, object>> = {
   'backup-login': { url: 's3:bucket', revision: '1' },
   'ceph-key': { fsid: '1', allow: [] },
   'dns-login': {},
+  'edge-access': {},
   'git-credential': { name: 'blog', following: { id: '1' } },
   'kubernetes-agent': {},
   'kubernetes-keys': {},

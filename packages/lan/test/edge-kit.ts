@@ -18,9 +18,24 @@ export async function runEdge(address: string): Promise<void> {
   await new EdgeServer({ clock, logger, save: async () => {} }, identity).start()
 }
 
+type View = Record<'fullNodes' | 'members' | 'gateways', readonly NodeId[]>
+
+/** What a node knows of its network. A test changes `view`, and emits the membership's events. */
+export function fakeNetwork(node: NodeId, given: Partial<View> = {}) {
+  const view: View = { fullNodes: [], members: [], gateways: [], ...given }
+  const status = () => ({
+    network: { isAuthority: view.fullNodes.includes(node), authorities: view.fullNodes },
+    members: view.members.map((one) => ({ node: one })),
+  })
+  const membership = Object.assign(new EventTarget(), { node, status })
+  const directory = { offersOf: () => view.gateways.map((one) => ({ node: one })) }
+  const emit = (type: string, detail: object): void =>
+    void membership.dispatchEvent(new CustomEvent(type, { detail }))
+  return { view, emit, deps: { membership: membership as never, directory: directory as never } }
+}
+
 export function connectToEdge(gateway: ServiceGateway, key: number, host: string): Uplink {
-  const membership = { node: idOf(key), addEventListener: () => {} } as never
-  const deps = { clock, logger, seed: seedOf(key), membership }
+  const deps = { clock, logger, seed: seedOf(key), ...fakeNetwork(idOf(key)).deps }
   const uplink = new Uplink(deps, { node: idOf(0), host, port: RELAY_PORTS.links })
   uplink.serve(gateway.edge)
   return uplink

@@ -1,6 +1,7 @@
 /**
- * The nodes that may use an edge. It is no member, so full nodes tell it. Nodes are only added, and
- * a revocation is final, so a full node that lags behind cannot undo what another has said.
+ * The nodes that may use an edge. It is no member, so full nodes tell it. A node stays while
+ * any of them lists it, and a revocation is final, so one that lags behind cannot undo what another
+ * has said.
  */
 import type { NodeId } from '@mycelium/interface'
 
@@ -13,6 +14,15 @@ export interface Roster {
   readonly members: readonly NodeId[]
   readonly revoked: readonly NodeId[]
 }
+
+/** All nodes that one full node knows now. */
+export interface NodeList extends Omit<Roster, 'revoked'> {
+  /** It is empty if the full node has heard of no gateway yet. */
+  readonly gateways: readonly NodeId[]
+}
+
+/** The list of each connected node. Full nodes that are older or have just started have none. */
+export type NodeLists = ReadonlyMap<NodeId, NodeList | undefined>
 
 export function mergeRosters(one: Roster, other: Roster): Roster {
   const revoked = new Set([...one.revoked, ...other.revoked])
@@ -35,4 +45,32 @@ export function rosterNews(
   const revoked = [...new Set([...theirs.fullNodes, ...theirs.members])].filter(own.isRevoked)
   const news = { fullNodes: missing('fullNodes'), members: missing('members'), revoked }
   return Object.values(news).some(({ length }) => length > 0) ? news : undefined
+}
+
+/**
+ * Returns the roster without the nodes that nobody lists, after the list of `sender` has changed.
+ * Only the sender's word for itself counts, so a key that a thief has added cannot keep itself.
+ */
+export function pruneRoster(roster: Roster, lists: NodeLists, sender: NodeId): Roster {
+  const listed = roster.fullNodes.flatMap(
+    (node) => lists.get(node)?.fullNodes.filter((one) => one !== node) ?? [],
+  )
+  const full = new Set([sender, ...listed])
+  const kept = { ...roster, fullNodes: roster.fullNodes.filter((node) => full.has(node)) }
+  // A full node without a list would add its members again at once.
+  if (kept.fullNodes.some((node) => lists.has(node) && !lists.get(node))) return kept
+  const unlisted = new Set(unlistedMembers(kept, lists))
+  return { ...kept, members: roster.members.filter((node) => !unlisted.has(node)) }
+}
+
+/** Returns the members of the roster that no connected full node lists. */
+export function unlistedMembers({ fullNodes, members }: Roster, lists: NodeLists): NodeId[] {
+  const listed = new Set(fullNodes.flatMap((node) => lists.get(node)?.members ?? []))
+  return members.filter((node) => !listed.has(node))
+}
+
+/** Returns true for a gateway. While no full node names any, the ports must work all the same. */
+export function mayClaimPorts({ fullNodes }: Roster, lists: NodeLists, node: NodeId): boolean {
+  const gateways = fullNodes.flatMap((one) => lists.get(one)?.gateways ?? [])
+  return gateways.length === 0 || gateways.includes(node)
 }

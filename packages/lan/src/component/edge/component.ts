@@ -21,6 +21,7 @@ export const edge: Component = defineComponent({
       'edge disconnected': ({ why }) => `the edge has disconnected: ${why}`,
     },
   },
+  loadSecret: async () => (await import('./secret.ts')).EDGE_ACCESS,
   loadStandalone: async (paths) => await (await import('./standalone.ts')).standaloneEdge(paths),
   load: async () => (await import('./running.ts')).createEdge,
 })

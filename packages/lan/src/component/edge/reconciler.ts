@@ -1,4 +1,4 @@
-import { type NodeContext, ReconcileLoop } from '@mycelium/component'
+import { type NodeContext, ReconcileLoop, type SharedState } from '@mycelium/component'
 import type { EdgePath } from '@mycelium/gateway'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import type { VmsView } from '../vms-view.ts'
@@ -9,7 +9,9 @@ import { RELAY_PORTS } from './wire.ts'
 
 const RETRY_MS = 1_000
 
-export type ReconcilerDeps = NodeContext & NodeLinks & { readonly vms: Pick<VmsView, 'own'> }
+export type ReconcilerDeps = NodeContext &
+  NodeLinks &
+  SharedState & { readonly vms: Pick<VmsView, 'own'> }
 
 /** Makes this node's fabric, links and gateway use the network's edge. */
 export class Reconciler implements AsyncDisposable {

@@ -14,11 +14,15 @@ import { routesOf } from '../../core/routes.ts'
 import { StoredPlan } from '../lan/store.ts'
 import { type EDGE_COMMANDS, EDGE_KEY, type EdgeView } from './commands.ts'
 import { edgeReport } from './describe.ts'
+import { FINDINGS } from './findings.ts'
 import { encodeEdgeToken } from './identity.ts'
 import { Reconciler, type ReconcilerDeps } from './reconciler.ts'
+import { EDGE_ACCESS } from './secret.ts'
 import { createStore, type EdgeRecord, type EdgeStore } from './store.ts'
 
 const SEED_BYTES = 32
+/** The finding names this many unknown nodes, and counts the rest. */
+const NAMED_MAX = 3
 
 type Context = ReconcilerDeps & StateService
 
@@ -55,6 +59,14 @@ export function createEdge(context: Context): RunningComponent<typeof EDGE_COMMA
       const names = routesOf(plan).some(({ isPublic }) => isPublic)
       return [edgeReport(viewOf(record, reconciler), { names, relay: context.listen.length > 0 })]
     },
+    findings: () => {
+      const { record, uplink } = reconciler
+      const unknown = uplink?.roster.unknown ?? []
+      if (record === undefined || unknown.length === 0) return []
+      const more = unknown.length > NAMED_MAX ? ` and ${unknown.length - NAMED_MAX} more` : ''
+      const nodes = unknown.slice(0, NAMED_MAX).join(', ') + more
+      return [FINDINGS['edge-unknown-nodes']({ nodes, address: record.address })]
+    },
     [Symbol.asyncDispose]: () => reconciler[Symbol.asyncDispose](),
   }
 }
@@ -84,12 +96,13 @@ async function addEdge(
     throw new UsageError(`the address of an edge must be public, got ${address}`)
   const seed = Buffer.from(context.random.bytes(SEED_BYTES))
   const node = nodeIdOf(createSigner(seed).publicKey)
+  const fullNodes = context.membership.status().network?.authorities ?? []
+  const value = EDGE_ACCESS.share(context, { version: 1, node, address }, fullNodes)
   const add = (now: EdgeRecord | undefined) => {
-    if (now === undefined) return { value: { version: 1, node, address } as const }
+    if (now === undefined) return { value }
     throw new ConflictError(`the network has the edge ${now.address}. To do: mycelium edge remove`)
   }
   await context.askState(() => store.update(EDGE_KEY, add, options))
-  const fullNodes = context.membership.status().network?.authorities ?? []
   const roster = { fullNodes, members: [], revoked: [] }
   return { token: encodeEdgeToken({ version: 1, seed: seed.toString('hex'), address, roster }) }
 }

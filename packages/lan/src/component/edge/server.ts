@@ -9,7 +9,15 @@ import { messageOf } from '@mycelium/interface/errors'
 import { Serial } from '@mycelium/interface/serial'
 import { certifyNodeKey, type LinkRelay, startLinkRelay } from '@mycelium/rhizomorph'
 import type * as z from 'zod'
-import { mergeRosters, type Roster } from '../../core/edge-roster.ts'
+import {
+  mayClaimPorts,
+  mergeRosters,
+  type NodeList,
+  type NodeLists,
+  pruneRoster,
+  type Roster,
+  unlistedMembers,
+} from '../../core/edge-roster.ts'
 import { hostOf } from '../../core/networked-vm.ts'
 import { linksTo } from '../lan/link.ts'
 import type { EdgeIdentity } from './identity.ts'
@@ -27,8 +35,9 @@ interface Client {
   readonly node: NodeId
   readonly tunnel: Tunnel<FromEdge, z.output<typeof toEdge>>
   claims: ReadonlyMap<number, bigint>
-  /** The status that it was last sent. */
-  told: string
+  list?: NodeList
+  /** The status and the roster that it was last sent. */
+  readonly told: Partial<Record<keyof FromEdge, string>>
 }
 
 /** Relays between members, and forwards public ports to the gateways that claim them. */
@@ -111,10 +120,10 @@ export class EdgeServer implements AsyncDisposable {
       {
         clock,
         schema: toEdge,
-        control: ({ claims, roster }) => {
+        control: ({ claims, roster, list }) => {
           if (roster) this.#merge(roster, node)
-          if (claims === undefined) return
-          client.claims = new Map(claims.map(({ port, epoch }) => [port, BigInt(epoch)]))
+          if (list) this.#takeList(list, client)
+          if (claims) client.claims = new Map(claims.map((one) => [one.port, BigInt(one.epoch)]))
           this.#chooseHolders()
         },
         frames: (frames) =>
@@ -123,7 +132,7 @@ export class EdgeServer implements AsyncDisposable {
       },
       socket,
     )
-    const client: Client = { node, tunnel, claims: new Map(), told: '' }
+    const client: Client = { node, tunnel, claims: new Map(), told: {} }
     this.#clients.set(node, client)
     logger.log('info', 'peer up', { peer: node })
     this.#chooseHolders()
@@ -139,9 +148,12 @@ export class EdgeServer implements AsyncDisposable {
   /** The connection of a holder that has lost power lingers, so its successor outbids it. */
   #chooseHolders(): void {
     const holders = new Map<number, Client>()
+    const [{ roster }, lists] = [this.#identity, this.#lists]
     for (const client of this.#clients.values())
-      for (const [port, epoch] of client.claims)
-        if (epoch >= (holders.get(port)?.claims.get(port) ?? 0n)) holders.set(port, client)
+      for (const [port, epoch] of client.claims) {
+        const isHighest = epoch >= (holders.get(port)?.claims.get(port) ?? 0n)
+        if (isHighest && mayClaimPorts(roster, lists, client.node)) holders.set(port, client)
+      }
     this.#holders = holders
     for (const client of this.#clients.values()) this.#tellStatus(client)
   }
@@ -151,31 +163,56 @@ export class EdgeServer implements AsyncDisposable {
     const { address, mtu } = this.#forwarder
     const served = Object.values(EDGE_PORTS).filter((port) => this.#holders.has(port))
     const isRelaying = this.#fabric?.hasReservation(client.node) === true
-    const status = { address, mtu, served, isRelaying }
-    const text = JSON.stringify(status)
-    if (text !== client.told) client.tunnel.tell({ status })
-    client.told = text
+    tellIfChanged(client, 'status', { address, mtu, served, isRelaying })
   }
 
-  #tellRoster({ node, tunnel }: Client): void {
-    const { fullNodes, members } = this.#identity.roster
-    if (fullNodes.includes(node)) tunnel.tell({ roster: { fullNodes, members } })
+  get #lists(): NodeLists {
+    return new Map(this.#clients.values().map(({ node, list }) => [node, list]))
+  }
+
+  #tellRoster(client: Client): void {
+    const { roster } = this.#identity
+    const { fullNodes, members } = roster
+    if (!fullNodes.includes(client.node)) return
+    const unlisted = unlistedMembers(roster, this.#lists)
+    tellIfChanged(client, 'roster', { fullNodes, members, unlisted })
   }
 
   #merge(news: Roster, from: NodeId): void {
-    const { logger } = this.#deps
     const before = this.#identity.roster
     if (!before.fullNodes.includes(from)) throw new Error('only full nodes change the roster')
-    const roster = mergeRosters(before, news)
-    if (JSON.stringify(roster) === JSON.stringify(before)) return
+    this.#useRoster(mergeRosters(before, news))
+  }
+
+  #takeList(list: NodeList, client: Client): void {
+    const { roster } = this.#identity
+    if (!roster.fullNodes.includes(client.node)) return
+    client.list = list
+    this.#useRoster(pruneRoster(roster, this.#lists, client.node))
+  }
+
+  #useRoster(roster: Roster): void {
+    const { logger } = this.#deps
+    const isChanged = JSON.stringify(roster) !== JSON.stringify(this.#identity.roster)
     this.#identity = { ...this.#identity, roster }
+    for (const client of this.#clients.values()) this.#tellRoster(client)
+    if (!isChanged) return
     this.#allowed = allowedBy(roster)
     this.#links?.recheck()
-    for (const client of this.#clients.values()) this.#tellRoster(client)
     this.#saving
       .run(() => this.#deps.save(this.#identity))
       .catch((error: unknown) => logger.log('error', 'roster not saved', { why: messageOf(error) }))
   }
+}
+
+function tellIfChanged<Field extends keyof FromEdge>(
+  { tunnel, told }: Client,
+  field: Field,
+  value: FromEdge[Field],
+): void {
+  const text = JSON.stringify(value)
+  if (text !== told[field]) tunnel.tell({ [field]: value })
+  told[field] = text
 }
 
 function allowedBy({ fullNodes, members }: Roster): ReadonlySet<NodeId> {

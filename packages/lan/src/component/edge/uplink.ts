@@ -1,12 +1,10 @@
 import type { NodeContext } from '@mycelium/component'
 import type { EdgePath } from '@mycelium/gateway'
-import { publicKeyOf } from '@mycelium/identity'
-import type { NodeId } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import { certifyNodeKey, dialLinkRelay, type RendezvousPoint } from '@mycelium/rhizomorph'
-import { rosterNews } from '../../core/edge-roster.ts'
 import { UNKNOWN_NODE } from './describe.ts'
+import { RosterReporter, type RosterReporterDeps } from './roster-reporter.ts'
 import { Tunnel } from './tunnel.ts'
 import { type EdgeStatus, type FromEdge, fromEdge, NODE_KEYS, type ToEdge } from './wire.ts'
 
@@ -14,18 +12,16 @@ import { type EdgeStatus, type FromEdge, fromEdge, NODE_KEYS, type ToEdge } from
 const REDIAL_MS_MIN = 125
 const REDIAL_MS_MAX = 1_000
 
-export type UplinkDeps = Pick<NodeContext, 'clock' | 'logger' | 'membership' | 'seed'>
+export type UplinkDeps = RosterReporterDeps & Pick<NodeContext, 'logger' | 'seed'>
 
 /** A node's connection to the edge. It dials out, and does so again until it is disposed of. */
 export class Uplink implements AsyncDisposable {
   readonly #deps: UplinkDeps
   readonly #stopped = new AbortController()
   readonly #running: Promise<void>
-  /** A member is proven before its connection counts, so the membership does not yet list it. */
-  readonly #proven = new Set<NodeId>()
   #tunnel: Tunnel<ToEdge, FromEdge> | undefined
   #path: EdgePath | undefined
-  #roster: FromEdge['roster']
+  readonly roster: RosterReporter
   /** What the edge has last said, while it is connected. */
   status: EdgeStatus | undefined
   /** Why it is not connected. */
@@ -33,12 +29,8 @@ export class Uplink implements AsyncDisposable {
 
   constructor(deps: UplinkDeps, edge: RendezvousPoint) {
     this.#deps = deps
-    const options = { signal: this.#stopped.signal }
-    const note = (event: { readonly detail: { readonly node: NodeId } }): void =>
-      void this.#proven.add(event.detail.node)
-    deps.membership.addEventListener('member:proven', note, options)
-    for (const type of ['member:proven', 'member:revoked', 'fact'] as const)
-      deps.membership.addEventListener(type, () => this.#tellRoster(), options)
+    const tell = (message: ToEdge): void => this.#tunnel?.tell(message)
+    this.roster = new RosterReporter(deps, tell, this.#stopped.signal)
     this.#running = this.#run(edge)
   }
 
@@ -75,7 +67,8 @@ export class Uplink implements AsyncDisposable {
         logger.log('info', 'edge disconnected', { why: this.failure })
         pauseMs = REDIAL_MS_MIN
       }
-      this.#tunnel = this.#roster = this.status = undefined
+      this.#tunnel = this.status = undefined
+      this.roster.take(undefined)
       this.#connectPath()
     }
   }
@@ -86,15 +79,17 @@ export class Uplink implements AsyncDisposable {
       schema: fromEdge,
       control: (message) => this.#take(message),
       frames: (frames) => this.#path?.receive(frames),
-      tick: () => this.#path?.claim(),
+      tick: () => {
+        this.#path?.claim()
+        this.roster.report()
+      },
     }
   }
 
   #take({ status, roster }: FromEdge): void {
     const isFirst = this.status === undefined
     this.status = status ?? this.status
-    this.#roster = roster ?? this.#roster
-    if (roster) this.#tellRoster()
+    if (roster) this.roster.take(roster)
     if (!status || !isFirst) return
     this.#deps.logger.log('info', 'edge connected', {})
     this.#connectPath()
@@ -109,18 +104,5 @@ export class Uplink implements AsyncDisposable {
       claim: (claims) =>
         tunnel.tell({ claims: claims.map(({ port, epoch }) => ({ port, epoch: `${epoch}` })) }),
     })
-  }
-
-  #tellRoster(): void {
-    const { membership } = this.#deps
-    if (this.#roster === undefined) return
-    const { network, members } = membership.status()
-    if (!network?.isAuthority) return
-    const roster = rosterNews(this.#roster, {
-      fullNodes: network.authorities,
-      members: [...new Set([...members.map(({ node }) => node), ...this.#proven])],
-      isRevoked: (node: NodeId) => membership.state?.isNodeRevoked(publicKeyOf(node)) === true,
-    })
-    if (roster) this.#tunnel?.tell({ roster })
   }
 }

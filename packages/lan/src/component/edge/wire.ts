@@ -30,6 +30,8 @@ export const toEdge = z.object({
     .optional(),
   /** Only a full node may send it. */
   roster: rosterSchema.optional(),
+  /** Replaces the list of the sender. It counts only while the sender is a full node. */
+  list: z.object({ fullNodes: nodes, members: nodes, gateways: nodes }).optional(),
 })
 export type ToEdge = z.input<typeof toEdge>
 
@@ -46,7 +48,7 @@ export type EdgeStatus = z.output<typeof status>
 
 export const fromEdge = z.object({
   status: status.optional(),
-  /** Only full nodes get it. */
-  roster: rosterSchema.omit({ revoked: true }).optional(),
+  /** Only full nodes get it. An older edge does not say which members no full node lists. */
+  roster: rosterSchema.omit({ revoked: true }).extend({ unlisted: nodes.optional() }).optional(),
 })
 export type FromEdge = z.output<typeof fromEdge>
