@@ -21,6 +21,8 @@ import type { OutsideRelay, OutsideRelayInit } from './types.ts'
 const OUTSIDE_PROTOCOL = '/mycelium/outside-relay/1.0'
 /** Beyond this, libp2p closes connections, first those without a reservation. */
 const CONNECTIONS_MAX = 512
+/** The share of the pending handshakes that callers through an outside relay may take. */
+export const PENDING_RELAYED_MAX: number = PENDING_INBOUND_MAX / 4
 
 /** Returns true unless the connection leads to an outside relay. */
 export function isOfMember({ encryption }: Connection): boolean {
@@ -45,13 +47,18 @@ export function refuseOutsideStreams(
   isInUse: (relay: string) => boolean,
 ): void {
   const handle = registrar.handle.bind(registrar)
+  let pending = 0
   const guard =
     (protocol: string | string[], handler: StreamHandler): StreamHandler =>
-    (stream, connection) =>
-      isOfMember(connection) ||
-      (protocol === RELAY_V2_STOP_CODEC && isInUse(connection.remotePeer.toString()))
-        ? handler(stream, connection)
-        : stream.abort(new Error('no proof of membership'))
+    (stream, connection) => {
+      if (isOfMember(connection)) return handler(stream, connection)
+      if (protocol !== RELAY_V2_STOP_CODEC || !isInUse(connection.remotePeer.toString()))
+        return stream.abort(new Error('no proof of membership'))
+      if (pending >= PENDING_RELAYED_MAX) return stream.abort(new Error('too many relayed callers'))
+      pending++
+      // The handler of this protocol settles when the caller's handshake has ended.
+      return Promise.try(handler, stream, connection).finally(() => pending--)
+    }
   registrar.handle = (protocol, handler, options) =>
     handle(protocol, guard(protocol, handler), options)
 }

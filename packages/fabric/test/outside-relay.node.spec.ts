@@ -1,8 +1,9 @@
-import { RELAY_V2_HOP_CODEC } from '@libp2p/circuit-relay-v2'
+import { RELAY_V2_HOP_CODEC, RELAY_V2_STOP_CODEC } from '@libp2p/circuit-relay-v2'
 import { peerIdFromPrivateKey, peerIdFromString } from '@libp2p/peer-id'
 import type { NodeId } from '@mycelium/interface'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { type Fabric, type FabricInit, startOutsideRelay } from '../src/index.ts'
+import { PENDING_RELAYED_MAX, refuseOutsideStreams } from '../src/outside-relay.ts'
 import { ElasticClock, isUp, newFabric, newKey, whenever } from './kit/hosts.ts'
 
 const PATIENCE = { timeout: 60_000, interval: 20 }
@@ -93,6 +94,26 @@ it('answers no protocol on the connection to a relay', async () => {
   }
   expect(hidden.libp2p.getProtocols()).toContain(RELAY_V2_HOP_CODEC)
   expect(answered).toEqual([])
+})
+
+it('leaves most pending handshakes to callers that do not come through the relay', async () => {
+  const { known, hidden } = await startRelayed()
+  const [outside] = hidden.libp2p.getConnections(peerIdFromString(known.peer))
+  const handshakes = Promise.withResolvers<void>()
+  const handshake = vi.fn(() => handshakes.promise)
+  const handle = vi.fn<(protocol: unknown, handler: unknown) => Promise<void>>()
+  const registrar = { handle }
+  refuseOutsideStreams(registrar, () => true)
+  await registrar.handle(RELAY_V2_STOP_CODEC, handshake)
+  const guarded = handle.mock.calls[0]?.[1] as Handler
+  const abort = vi.fn<(error: Error) => void>()
+  const calls = Array.from({ length: PENDING_RELAYED_MAX + 1 }, () => guarded({ abort }, outside))
+  calls.push(guarded({ abort }, { encryption: 'of a member' }))
+  expect(abort).toHaveBeenCalledOnce()
+  handshakes.resolve()
+  await Promise.all(calls)
+  await guarded({ abort }, outside)
+  expect(handshake).toHaveBeenCalledTimes(PENDING_RELAYED_MAX + 2)
 })
 
 type Handler = (stream: object, connection: unknown) => unknown

@@ -3,7 +3,7 @@
  * three. It carries Ethernet frames, control messages in JSON, or the number of bytes received.
  */
 import type { Duplex } from 'node:stream'
-import { framesIn, readBatch } from '@mycelium/gateway'
+import { framesIn, type RateLimit, readBatch, TokenBucket } from '@mycelium/gateway'
 import type { Clock } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import type { ZodType } from 'zod'
@@ -15,6 +15,13 @@ const FRAME_PREFIX_BYTES = 4
 const TOTAL_BYTES = 6
 /** The longest message, which holds a full roster. */
 export const MESSAGE_BYTES_MAX: number = 512 * 1024
+/** The budget of control messages. Checking a roster of 225 kB takes up to 0.1 s of CPU time. */
+export const CONTROL_LIMIT: RateLimit = {
+  bytesPerSecond: 65_536,
+  burstBytes: 4 * MESSAGE_BYTES_MAX,
+}
+/** What a control message costs in addition to its bytes. */
+const CONTROL_OVERHEAD_BYTES = 512
 /** The size at which frames begin a new message. */
 const BATCH_BYTES = 32 * 1024
 /** How often each end sends something. It also keeps the mapping of a home's router alive. */
@@ -25,6 +32,8 @@ export const SILENT_HEARTBEATS_MAX = 4
 export interface TunnelDeps<Received> {
   readonly clock: Clock
   readonly schema: ZodType<Received>
+  /** The budget of control messages, if it outlasts this connection. */
+  readonly budget?: TokenBucket
   control(message: Received): void
   frames(frames: Iterable<Uint8Array>): void
   /** Is called at each heartbeat. */
@@ -36,6 +45,7 @@ export class Tunnel<Sent extends object, Received> {
   readonly ended: Promise<Error>
   readonly #deps: TunnelDeps<Received>
   readonly #socket: Duplex
+  readonly #budget: TokenBucket
   readonly #window = new SendWindow()
   #unread: Buffer[] = []
   #unreadBytes = 0
@@ -48,6 +58,7 @@ export class Tunnel<Sent extends object, Received> {
   constructor(deps: TunnelDeps<Received>, socket: Duplex) {
     this.#deps = deps
     this.#socket = socket
+    this.#budget = deps.budget ?? new TokenBucket(CONTROL_LIMIT)
     let reason = new Error('the connection was closed')
     this.ended = new Promise((resolve) => {
       socket.on('error', (error) => (reason = error))
@@ -130,6 +141,8 @@ export class Tunnel<Sent extends object, Received> {
     this.#receivedBytes += HEADER_BYTES + body.length
     if (type === FRAMES) this.#deps.frames(framesIn(readBatch(body).bytes))
     if (type !== CONTROL) return
+    if (!this.#budget.take(CONTROL_OVERHEAD_BYTES + body.length, clock.now()))
+      throw new RangeError('the peer sends too many control messages')
     // The error must not quote the peer, because it is shown to the owner.
     const { data } = schema.safeParse(parseJson(body))
     if (data === undefined) throw new RangeError('a control message is malformed')

@@ -1,11 +1,11 @@
 import type { NodeContext } from '@mycelium/component'
-import type { EdgePath } from '@mycelium/gateway'
+import { type EdgePath, TokenBucket } from '@mycelium/gateway'
 import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import { certifyNodeKey, dialLinkRelay, type RendezvousPoint } from '@mycelium/rhizomorph'
 import { UNKNOWN_NODE } from './describe.ts'
 import { RosterReporter, type RosterReporterDeps } from './roster-reporter.ts'
-import { Tunnel } from './tunnel.ts'
+import { CONTROL_LIMIT, Tunnel } from './tunnel.ts'
 import { type EdgeStatus, type FromEdge, fromEdge, NODE_KEYS, type ToEdge } from './wire.ts'
 
 /** The first and the longest pause between attempts. Clients wait for it after a restart. */
@@ -19,6 +19,8 @@ export class Uplink implements AsyncDisposable {
   readonly #deps: UplinkDeps
   readonly #stopped = new AbortController()
   readonly #running: Promise<void>
+  /** The edge gets no new budget by closing the connection. */
+  readonly #budget = new TokenBucket(CONTROL_LIMIT)
   #tunnel: Tunnel<ToEdge, FromEdge> | undefined
   #path: EdgePath | undefined
   readonly roster: RosterReporter
@@ -77,6 +79,7 @@ export class Uplink implements AsyncDisposable {
     return {
       clock: this.#deps.clock,
       schema: fromEdge,
+      budget: this.#budget,
       control: (message) => this.#take(message),
       frames: (frames) => this.#path?.receive(frames),
       tick: () => {

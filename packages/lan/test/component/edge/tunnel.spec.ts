@@ -3,6 +3,7 @@ import { setImmediate } from 'node:timers/promises'
 import type { Clock } from '@mycelium/interface'
 import { expect, it, vi } from 'vitest'
 import {
+  CONTROL_LIMIT,
   MESSAGE_BYTES_MAX,
   SILENT_HEARTBEATS_MAX,
   Tunnel,
@@ -79,4 +80,14 @@ it('closes a silent connection', async () => {
   far.on('error', () => {})
   for (let beat = 0; beat <= SILENT_HEARTBEATS_MAX; beat++) timers.shift()?.()
   expect((await tunnel.ended).message).toMatch(/silent/)
+})
+
+it('closes the connection of a peer that exceeds the budget of control messages', async () => {
+  const { tunnel, far, received } = setUp()
+  const [large, count] = [message(2, '{}'.padEnd(MESSAGE_BYTES_MAX)), 4]
+  expect(count * MESSAGE_BYTES_MAX).toBe(CONTROL_LIMIT.burstBytes)
+  far.on('error', () => {}).resume()
+  far.end(Buffer.concat(Array<Buffer>(count).fill(large)))
+  expect((await tunnel.ended).message).toMatch(/too many control messages/)
+  expect(received).toHaveLength(count - 1)
 })
