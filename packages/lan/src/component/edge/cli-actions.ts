@@ -11,14 +11,17 @@ import {
 } from '@mycelium/component/cli'
 import { EDGE_PORTS, removeEdgeRules } from '@mycelium/gateway'
 import { messageOf } from '@mycelium/interface/errors'
+import { linksTo } from '../lan/link.ts'
 import { EDGE_COMMANDS } from './commands.ts'
 import { edgeLosses, edgeMessage } from './describe.ts'
 import { decodeEdgeToken, removeEdgeIdentity, writeEdgeIdentity } from './identity.ts'
+import { edgeLinkIn } from './link.ts'
 import { isEdgeRunning } from './standalone.ts'
 import { RELAY_PORTS } from './wire.ts'
 
 export interface EdgeOptions extends NodeOptions {
   readonly tokenFile?: string
+  readonly localAddress?: string
   readonly yes?: boolean
 }
 
@@ -71,7 +74,12 @@ export const ACTIONS = {
       throw new ConflictError('this machine is a member of a network, which an edge must not be')
     await refuseIfRunning()
     const source = { what: 'token', flag: '--token-file', file: options.tokenFile }
-    const identity = decodeEdgeToken((await readToken(source, context)).reveal())
+    const { localAddress } = options
+    const identity = {
+      ...decodeEdgeToken((await readToken(source, context)).reveal()),
+      localAddress,
+    }
+    if (localAddress !== undefined) edgeLinkIn(linksTo('own'), identity) // It must be there.
     await writeEdgeIdentity(paths, identity)
     const { address } = identity
     context.result('mycelium.edge.enable/1', { address }, () => [

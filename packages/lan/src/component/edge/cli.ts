@@ -38,7 +38,8 @@ export const addEdge: AddCommand = (program, act) => {
       .option(
         '--token-file <file>',
         'read the token of edge add from this file; - for standard input',
-      ),
+      )
+      .option('--local-address <address>', 'address of this machine that the public one leads to'),
   ).action(action('enable'))
   addPlaceOptions(
     group.command('disable').description("Delete this edge's key, and give back its ports"),

@@ -21,6 +21,8 @@ const view = z.lazy(() =>
     failure: z.string().optional(),
     /** What it forwards to a gateway now. */
     forwards: z.array(z.enum(['names', 'vpn'])),
+    /** True if it forwards names, but this node cannot connect to its public port 443. */
+    isBlocked: z.boolean().optional(),
     /** True if members can reach this node through it. */
     isRelaying: z.boolean(),
     /** The names of the members that this node reaches only through it. */

@@ -7,13 +7,19 @@ const NOUNS = { names: 'HTTPS names', vpn: 'the VPN' } as const
 export const UNKNOWN_NODE = 'it does not know this node'
 
 /** Says what works. The text may end with a remedy. */
-export function edgeMessage({ failure, forwards, isRelaying }: EdgeView): string {
+export function edgeMessage({ failure, forwards, isBlocked, isRelaying }: EdgeView): string {
   if (failure !== undefined) {
     const remedy =
       failure === UNKNOWN_NODE
         ? 'check that this node is a member, and reaches a full node: mycelium status'
         : 'start it with mycelium up, and open its TCP ports 7752 and 7755'
     return `this node cannot connect to it: ${failure}. To do: ${remedy}`
+  }
+  if (isBlocked) {
+    const remedy =
+      "admit TCP ports 80 and 443 and UDP port 51820 in its provider's firewall. If its public " +
+      'address leads to a second address of the machine, repeat edge enable with --local-address'
+    return `its public port 443 does not answer this node. To do: ${remedy}`
   }
   const forwarded = forwards.map((what) => NOUNS[what]).join(' and ') || 'nothing'
   return `it forwards ${forwarded}, and ${isRelaying ? 'relays' : 'does not relay'} for this node`
@@ -48,6 +54,8 @@ export function edgeReport(
     const message = `no gateway serves the public names to it. To do: ${remedy}`
     return { ...report, state: 'degraded', message, dependsOn: ['unreachable'] }
   }
+  if (wanted.names && view.isBlocked)
+    return { ...report, state: 'degraded', message: edgeMessage(view), dependsOn: ['unreachable'] }
   const risk = 'it does not relay for this node. To do: open its TCP port 7752'
   const isAtRisk = wanted.relay && !view.isRelaying
   return { ...report, state: 'running', message: edgeMessage(view), ...(isAtRisk && { risk }) }

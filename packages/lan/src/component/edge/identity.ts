@@ -14,6 +14,8 @@ const schema = z.object({
   seed: z.string().regex(/^[\da-f]{64}$/),
   /** The public address. */
   address: z.ipv4(),
+  /** The address of this machine at which the packets for the public one arrive, if it is named. */
+  localAddress: z.ipv4().optional(),
   roster: rosterSchema,
 })
 export type EdgeIdentity = z.output<typeof schema>

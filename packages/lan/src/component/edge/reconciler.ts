@@ -1,8 +1,11 @@
 import { type NodeContext, ReconcileLoop, type SharedState } from '@mycelium/component'
-import type { EdgePath } from '@mycelium/gateway'
+import { EDGE_PORTS, type EdgePath } from '@mycelium/gateway'
 import type { NodeLinks } from '@mycelium/rhizomorph/component'
+import { isPublicAddress } from '../../core/links.ts'
+import { linksTo } from '../lan/link.ts'
 import type { VmsView } from '../vms-view.ts'
 import { EDGE_KEY } from './commands.ts'
+import { PortProbe } from './port-probe.ts'
 import { cacheEdge, type EdgeRecord, type EdgeStore, readCachedEdge } from './store.ts'
 import { Uplink } from './uplink.ts'
 import { RELAY_PORTS } from './wire.ts'
@@ -20,6 +23,7 @@ export class Reconciler implements AsyncDisposable {
   readonly #stopped = new AbortController()
   readonly #ends = new AsyncDisposableStack()
   #path: EdgePath | undefined
+  readonly probe: PortProbe = new PortProbe()
   record: EdgeRecord | undefined
   uplink: Uplink | undefined
 
@@ -29,7 +33,7 @@ export class Reconciler implements AsyncDisposable {
   }
 
   async start(): Promise<void> {
-    const { folder, vms } = this.#deps
+    const { clock, folder, vms } = this.#deps
     const { signal } = this.#stopped
     this.#ends.defer(
       vms.own.whenOpen(({ edge }) => {
@@ -50,6 +54,8 @@ export class Reconciler implements AsyncDisposable {
       cached = value
     })
     this.#ends.defer(() => running)
+    const probing = this.probe.run(clock, () => this.#probedPort(), signal)
+    this.#ends.defer(() => probing)
   }
 
   /** The relays stay in use, because the components that stop later need their peers. */
@@ -57,6 +63,14 @@ export class Reconciler implements AsyncDisposable {
     this.#stopped.abort(new Error('the node stops'))
     await this.#ends.disposeAsync()
     await this.uplink?.[Symbol.asyncDispose]()
+  }
+
+  /** A machine with a public address does not probe: a gateway may count it as part of its LAN. */
+  #probedPort(): { host: string; port: number } | undefined {
+    const [{ record, uplink }, port] = [this, EDGE_PORTS.https]
+    if (record === undefined || !uplink?.status?.served.includes(port)) return undefined
+    const isPublic = linksTo('own').some(({ address }) => isPublicAddress(address))
+    return isPublic ? undefined : { host: record.address, port }
   }
 
   async #use(record: EdgeRecord | undefined): Promise<void> {

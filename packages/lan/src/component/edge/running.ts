@@ -71,13 +71,14 @@ export function createEdge(context: Context): RunningComponent<typeof EDGE_COMMA
   }
 }
 
-function viewOf({ address }: EdgeRecord, { uplink }: Reconciler): EdgeView {
+function viewOf({ address }: EdgeRecord, { uplink, probe }: Reconciler): EdgeView {
   const { status, failure = 'it has just been added' } = uplink ?? {}
   if (status === undefined) return { address, failure, forwards: [], isRelaying: false }
   const forwards = (['names', 'vpn'] as const).filter((what) =>
     status.served.includes(EDGE_PORTS[what === 'names' ? 'https' : what]),
   )
-  return { address, forwards, isRelaying: status.isRelaying }
+  const isBlocked = probe.isClosed && forwards.includes('names')
+  return { address, forwards, isRelaying: status.isRelaying, ...(isBlocked && { isBlocked }) }
 }
 
 /** Makes the edge's key. The network keeps only the public part. */

@@ -18,9 +18,9 @@ import {
   type Roster,
   unlistedMembers,
 } from '../../core/edge-roster.ts'
-import { hostOf } from '../../core/networked-vm.ts'
 import { linksTo } from '../lan/link.ts'
 import type { EdgeIdentity } from './identity.ts'
+import { edgeLinkIn } from './link.ts'
 import { Tunnel } from './tunnel.ts'
 import { type FromEdge, NODE_KEYS, RELAY_PORTS, toEdge } from './wire.ts'
 
@@ -96,12 +96,8 @@ export class EdgeServer implements AsyncDisposable {
     await this.#saving.run(async () => {})
   }
 
-  /** Behind one-to-one NAT, no interface has the public address, and the default route counts. */
   async #openForwarder(): Promise<EdgeForwarder> {
-    const links = linksTo('own')
-    const link = links.find((one) => hostOf(one.address) === this.#identity.address) ?? links[0]
-    if (link === undefined)
-      throw new NotReadyError('this machine has no IPv4 address', { fix: 'check its network' })
+    const link = edgeLinkIn(linksTo('own'), this.#identity)
     const deliver = (port: number, frames: readonly Uint8Array[]): void =>
       this.#holders.get(port)?.tunnel.send(frames)
     const deps = { clock: this.#deps.clock, deliver, lost: this.#lost.resolve }

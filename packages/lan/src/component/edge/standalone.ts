@@ -1,16 +1,12 @@
-import { once } from 'node:events'
-import { connect } from 'node:net'
 import { NotReadyError, type Paths, type Standalone } from '@mycelium/component'
 import { createSystemClock, unlessAborted } from '@mycelium/interface/system'
 import { readEdgeIdentity, writeEdgeIdentity } from './identity.ts'
+import { isPortOpen } from './port-probe.ts'
 import { RELAY_PORTS } from './wire.ts'
 
 /** Returns true if an edge runs on this machine. It opens this port last. */
 export async function isEdgeRunning(): Promise<boolean> {
-  const socket = connect(RELAY_PORTS.links, '127.0.0.1')
-  const isOpen = await once(socket, 'connect').then(Boolean, () => false)
-  socket.destroy()
-  return isOpen
+  return await isPortOpen({ host: '127.0.0.1', port: RELAY_PORTS.links })
 }
 
 /** Returns the edge, if `edge enable` has made this machine one. */

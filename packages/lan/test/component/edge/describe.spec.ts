@@ -15,6 +15,8 @@ it('says what the edge does, and that it may not fail', () => {
 it('reports each part that does not work', () => {
   expect(reportOf({ failure: 'it is silent' }).state).toBe('down')
   expect(reportOf({ forwards: ['vpn'] }).state).toBe('degraded')
+  expect(reportOf({ isBlocked: true }).state).toBe('degraded')
+  expect(reportOf({ isBlocked: true }).message).toMatch(/port 443 does not answer.*firewall/)
   expect(reportOf({ isRelaying: false }).risk).toMatch(/7752/)
 })
 
