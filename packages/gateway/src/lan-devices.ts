@@ -7,7 +7,13 @@ import { readDhcpReply } from './core/dhcp-message.ts'
 import { arpFrame, askedInArp, isTo, parseMac, readArp } from './core/ethernet.ts'
 import { batchOf, type FrameBatch, LENGTH_BYTES } from './core/frame-batch.ts'
 import { groupQueries } from './core/group-queries.ts'
-import { judgeSent, mayEnter, mayReachMachine, ReservedAddresses } from './core/lan-filter.ts'
+import {
+  judgeSent,
+  mayEnter,
+  mayReachMachine,
+  replyToProbe,
+  ReservedAddresses,
+} from './core/lan-filter.ts'
 import { withLanTag, withoutLanTag } from './core/lan-tag.ts'
 import type { CardPort, LanCards } from './lan-cards.ts'
 import { cardsOf, type VirtualIpSegment } from './virtual-ip-segment.ts'
@@ -144,6 +150,8 @@ class HeldCard implements LanDevice {
       if (!by || address === undefined || !own.startsWith(`${address}/`)) return []
       return arpFrame('reply', { mac, address }, by).subarray(LENGTH_BYTES)
     })
+    const reserved = this.#deps.reserved()
+    replies.push(...frames.flatMap((frame) => replyToProbe(frame, mac, reserved) ?? []))
     if (replies.length > 0 && this.#isServing) this.#deps.deliver(replies)
   }
 

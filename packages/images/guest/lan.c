@@ -18,6 +18,7 @@
 #include <linux/if_packet.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
+#include <net/if_arp.h>
 #include <netinet/ip.h>
 #include <netinet/udp.h>
 #include <poll.h>
@@ -37,10 +38,12 @@
 #define BOOT_WAIT_MS 10000
 /* The pause between requests doubles up to this, because each costs a checkpoint. */
 enum { RETRY_S_MAX = 64, LEASE_S_MIN = 10 };
+/* The ARP probes for a leased address, a second apart, and the pause after a conflict. */
+enum { PROBES = 2, DECLINE_WAIT_S = 10 };
 /* The routing tables with the LAN's subnet and groups, and with its router. */
 enum { TABLE_NEAR = 100, TABLE_FAR = 101 };
 enum { SERVER_PORT = 67, CLIENT_PORT = 68, COOKIE = 0x63825363, BOOTP_BYTES_MIN = 300 };
-enum { DISCOVER = 1, OFFER = 2, REQUEST = 3, ACK = 5, NAK = 6 };
+enum { DISCOVER = 1, OFFER = 2, REQUEST = 3, DECLINE = 4, ACK = 5, NAK = 6 };
 /* The options of RFC 2132. */
 enum { PAD = 0, MASK = 1, ROUTER = 3, HOST_NAME = 12, WANTED = 50, LEASE_TIME = 51, TYPE = 53 };
 enum { SERVER = 54, PARAMETERS = 55, RENEWAL_TIME = 58, END = 255 };
@@ -55,6 +58,14 @@ struct packet {
   uint8_t mac[16], unused[192];
   uint32_t cookie;
   uint8_t options[1232];
+};
+
+struct __attribute__((packed)) arp {
+  struct arphdr head;
+  uint8_t sender_mac[ETH_ALEN];
+  uint32_t sender;
+  uint8_t target_mac[ETH_ALEN];
+  uint32_t target;
 };
 
 /* What a server has offered or granted. Addresses are in network byte order. */
@@ -207,8 +218,17 @@ static uint16_t checksum_of(const struct iphdr *header) {
   return (uint16_t)~sum;
 }
 
-/* Asks to keep the address `own`, or else for that of the `offer`, or else for offers. */
-static void ask(int card, uint32_t id, uint32_t own, const struct lease *offer) {
+static void broadcast(int card, uint16_t protocol, const void *packet, size_t bytes) {
+  const struct sockaddr_ll all = {.sll_family = AF_PACKET,
+                                  .sll_protocol = htons(protocol),
+                                  .sll_ifindex = card_index,
+                                  .sll_halen = ETH_ALEN,
+                                  .sll_addr = {255, 255, 255, 255, 255, 255}};
+  sendto(card, packet, bytes, 0, (const struct sockaddr *)&all, sizeof all);
+}
+
+/* Sends a message about the address `own`, or about that of the `offer`, or about none. */
+static void ask(int card, uint8_t type, uint32_t id, uint32_t own, const struct lease *offer) {
   struct packet packet = {
       .ip = {.version = 4, .ihl = 5, .ttl = 64, .protocol = IPPROTO_UDP, .saddr = own},
       .udp = {.source = htons(CLIENT_PORT), .dest = htons(SERVER_PORT)},
@@ -218,11 +238,13 @@ static void ask(int card, uint32_t id, uint32_t own, const struct lease *offer) 
       .id = id,
       .own = own,
       .cookie = htonl(COOKIE)};
-  const uint8_t type = own || offer ? REQUEST : DISCOVER, wanted[] = {MASK, ROUTER, RENEWAL_TIME};
+  const uint8_t wanted[] = {MASK, ROUTER, RENEWAL_TIME};
   memcpy(packet.mac, card_mac, ETH_ALEN);
   uint8_t *at = put_option(packet.options, TYPE, &type, 1);
-  at = put_option(at, PARAMETERS, wanted, sizeof wanted);
-  if (host_name) at = put_option(at, HOST_NAME, host_name, strnlen(host_name, 63));
+  if (type != DECLINE) {
+    at = put_option(at, PARAMETERS, wanted, sizeof wanted);
+    if (host_name) at = put_option(at, HOST_NAME, host_name, strnlen(host_name, 63));
+  }
   if (offer) at = put_option(put_option(at, WANTED, &offer->address, 4), SERVER, &offer->server, 4);
   *at++ = END;
   size_t bytes = (size_t)(at - (uint8_t *)&packet);
@@ -232,12 +254,7 @@ static void ask(int card, uint32_t id, uint32_t own, const struct lease *offer) 
   packet.ip.daddr = INADDR_BROADCAST;
   packet.ip.tot_len = htons((uint16_t)bytes);
   packet.ip.check = checksum_of(&packet.ip);
-  const struct sockaddr_ll all = {.sll_family = AF_PACKET,
-                                  .sll_protocol = htons(ETH_P_IP),
-                                  .sll_ifindex = card_index,
-                                  .sll_halen = ETH_ALEN,
-                                  .sll_addr = {255, 255, 255, 255, 255, 255}};
-  sendto(card, &packet, bytes, 0, (const struct sockaddr *)&all, sizeof all);
+  broadcast(card, ETH_P_IP, &packet, bytes);
 }
 
 /* Reads one datagram. Returns the type of the reply to `id`, or 0 for anything else. */
@@ -277,17 +294,49 @@ static int read_reply(int card, uint32_t id, struct lease *lease) {
 static int negotiate(uint32_t id, uint32_t own, int seconds, struct lease *lease) {
   struct pollfd card = {.fd = open_card(), .events = POLLIN};
   const int64_t until = now_ms() + 1000 * seconds;
-  ask(card.fd, id, own, NULL);
+  ask(card.fd, own ? REQUEST : DISCOVER, id, own, NULL);
   int result = 0, has_requested = own != 0;
   for (int64_t left; !result && (left = until - now_ms()) > 0 && poll(&card, 1, (int)left) > 0;) {
     const int type = read_reply(card.fd, id, lease);
     if (has_requested && (type == ACK || type == NAK)) result = type;
     if (has_requested || type != OFFER) continue;
     has_requested = 1;
-    ask(card.fd, id, 0, lease);
+    ask(card.fd, REQUEST, id, 0, lease);
   }
   close(card.fd);
   return result;
+}
+
+/* Returns true if another card answers an ARP probe (RFC 5227) for the address. */
+static int is_taken(uint32_t address) {
+  const struct sockaddr_ll link = {
+      .sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ARP), .sll_ifindex = card_index};
+  struct pollfd card = {.fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0), .events = POLLIN};
+  bind(card.fd, (const struct sockaddr *)&link, sizeof link);
+  struct arp reply;
+  struct arp probe = {
+      .head = {htons(ARPHRD_ETHER), htons(ETH_P_IP), ETH_ALEN, 4, htons(ARPOP_REQUEST)},
+      .target = address};
+  memcpy(probe.sender_mac, card_mac, ETH_ALEN);
+  int result = 0;
+  for (int sent = 0; !result && sent < PROBES; sent++) {
+    broadcast(card.fd, ETH_P_ARP, &probe, sizeof probe);
+    const int64_t until = now_ms() + 1000;
+    for (int64_t left; !result && (left = until - now_ms()) > 0 && poll(&card, 1, (int)left) > 0;)
+      result = recv(card.fd, &reply, sizeof reply, MSG_DONTWAIT) == sizeof reply &&
+               reply.head.ar_op == htons(ARPOP_REPLY) && reply.sender == address &&
+               memcmp(reply.sender_mac, card_mac, ETH_ALEN);
+  }
+  close(card.fd);
+  return result;
+}
+
+/* Gives the address back, so that the server offers another. */
+static void decline(uint32_t id, const struct lease *lease) {
+  drop_address();
+  const int card = open_card();
+  ask(card, DECLINE, id, 0, lease);
+  close(card);
 }
 
 /* @param waiting - is closed when the card has its first address */
@@ -319,7 +368,16 @@ static void keep_lease(int waiting) {
     own = lease.address;
     ends_ms = now_ms() + 1000 * (int64_t)lease.seconds;
     retry_s = 1;
-    sleep(lease.renewal_seconds);
+    /* The address is used before it is probed, because a conflict is rare and a boot would wait. */
+    if (!is_taken(own)) {
+      sleep(lease.renewal_seconds > PROBES ? lease.renewal_seconds - PROBES : 0);
+      continue;
+    }
+    decline(id++, &lease);
+    printf("guest: gives up %s on the LAN, because another machine has it\n", text);
+    fflush(stdout);
+    own = 0;
+    sleep(DECLINE_WAIT_S);
   }
 }
 
@@ -335,6 +393,8 @@ static int set_up_card(void) {
   set("/proc/sys/net/ipv4/conf/" CARD "/arp_announce", "2");
   /* Otherwise a container engine that turns forwarding on would end autoconfiguration. */
   set("/proc/sys/net/ipv6/conf/" CARD "/accept_ra", "2");
+  /* A Thread border router announces its network as a route, which the kernel would ignore. */
+  set("/proc/sys/net/ipv6/conf/" CARD "/accept_ra_rt_info_max_plen", "64");
   /* Gateways drop IPv6 there, and it would be the default interface for groups. */
   set("/proc/sys/net/ipv6/conf/eth0/disable_ipv6", "1");
   struct ifreq request = {.ifr_name = CARD};

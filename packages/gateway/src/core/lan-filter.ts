@@ -3,7 +3,8 @@
  * card over. It passes only untagged ARP, IPv4 and IPv6, since anything else could hide them.
  */
 import { formatIpv4 } from '@mycelium/interface/ipv4'
-import { isGroup, isTo, SOURCE_AT } from './ethernet.ts'
+import { arpFrame, askedInArp, isGroup, isTo, SOURCE_AT } from './ethernet.ts'
+import { LENGTH_BYTES } from './frame-batch.ts'
 import {
   expandIpv6,
   formatIpv6,
@@ -88,6 +89,23 @@ export function judgeSent(
     default:
       return 'drop'
   }
+}
+
+/**
+ * Returns the reply to a guest's ARP probe for a reserved address. The probe is dropped, so without
+ * a reply its DHCP client would keep a lease that it cannot use.
+ *
+ * @param mac - the sender of the reply
+ */
+export function replyToProbe(
+  frame: Uint8Array,
+  mac: string,
+  reserved: ReservedAddresses,
+): Uint8Array | undefined {
+  const { by } = askedInArp(frame) ?? {}
+  const address = by?.address === '0.0.0.0' ? reserved.ipv4At(frame, ARP_TARGET_AT) : undefined
+  if (by === undefined || address === undefined) return undefined
+  return arpFrame('reply', { mac, address }, by).subarray(LENGTH_BYTES)
 }
 
 function judgeArp(frame: Uint8Array, mac: Uint8Array, reserved: ReservedAddresses): Verdict {
