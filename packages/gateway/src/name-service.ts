@@ -13,6 +13,8 @@ import type { ProxyArpSegment } from './proxy-arp.ts'
 const PORT_AT = IP_AT + IP_BYTES_MIN + 2
 /** The most pending queries of all guests together. Further ones are dropped; resolvers retry. */
 export const QUESTIONS_MAX = 256
+/** A segment is sent again after one to two of these. Resolvers wait 5 s for a response. */
+const RESEND_MS = 1_000
 
 export interface NameServiceInit {
   /** The gateway's MAC address. */
@@ -58,6 +60,8 @@ class DnsSegment implements ProxyArpSegment {
   #addresses: ReadonlySet<string>
   #deliver: (frames: Uint8Array) => void = () => {}
   #questions = 0
+  #resending: NodeJS.Timeout | undefined
+  #isClosed = false
 
   constructor(segment: ProxyArpSegment, init: NameServiceInit) {
     const { mac, address, ask = askOwnServers, answerLocally } = init
@@ -89,6 +93,8 @@ class DnsSegment implements ProxyArpSegment {
   }
 
   close(): void {
+    this.#isClosed = true
+    clearTimeout(this.#resending)
     this.#segment.close()
   }
 
@@ -112,14 +118,22 @@ class DnsSegment implements ProxyArpSegment {
   }
 
   #answerSegment(segment: TcpSegment): void {
-    const deliver = (frames: readonly Uint8Array[]): void => {
-      if (frames.length > 0) this.#deliver(batchOf(frames))
-    }
     const asker = formatIpv4(segment.packet.from.address)
     const { frames, queries = [] } = this.#streams.take(segment)
-    deliver(frames)
+    this.#sendSegments(frames)
     for (const { stream, query } of queries)
-      void this.#resolve(query, asker).then((one) => deliver(this.#streams.answer(stream, one)))
+      void this.#resolve(query, asker).then((one) =>
+        this.#sendSegments(this.#streams.answer(stream, one)),
+      )
+  }
+
+  #sendSegments(frames: readonly Uint8Array[]): void {
+    if (frames.length > 0) this.#deliver(batchOf(frames))
+    if (this.#isClosed || this.#resending || !this.#streams.isWaiting) return
+    this.#resending = setTimeout(() => {
+      this.#resending = undefined
+      this.#sendSegments(this.#streams.resend())
+    }, RESEND_MS).unref()
   }
 
   /** Returns undefined for a message that is dropped. */

@@ -1,6 +1,5 @@
 /**
- * Serves DNS over TCP (RFC 7766) on frames, for responses that do not fit into a datagram. It has
- * no timer and sends nothing twice: after a loss, the resolver asks again, as it does over UDP.
+ * Serves DNS over TCP (RFC 7766) on frames, for responses that do not fit into a datagram.
  */
 import { isOpening } from './firewall.ts'
 import { join } from './frame-batch.ts'
@@ -25,6 +24,8 @@ const CONNECTIONS_KEPT = 64
 const WAITING_BYTES_MAX = 0x1_0001
 /** A segment of this size fits into every link of a guest or a VPN device. */
 const SEGMENT_BYTES_MAX = 1_200
+/** How often the same bytes are sent again. Resolvers have given up by then. */
+export const RESENDS_MAX = 4
 const PREFIX_BYTES = 2
 const MAC_BYTES = 6
 
@@ -39,6 +40,11 @@ export interface DnsStream {
   windowEnd: number
   heard: Uint8Array
   unsent: Uint8Array
+  /** The sequence number that the client has acknowledged, and the data that was sent after it. */
+  acknowledged: number
+  unacknowledged: Uint8Array
+  /** The calls of {@link DnsStreams.resend} since the client last acknowledged something. */
+  waits: number
   /** The number of queries that have no response yet. */
   pending: number
   /** It is `closing` once the client has sent all, and `closed` once the server has. */
@@ -54,6 +60,26 @@ export interface StreamStep {
 
 export class DnsStreams {
   readonly #streams = new Recent<string, DnsStream>(CONNECTIONS_KEPT)
+
+  /** True while {@link resend} must be called about once a second. */
+  get isWaiting(): boolean {
+    return this.#streams.values().some(isWaiting)
+  }
+
+  /** Returns the frames that have not been acknowledged since the call before this one. */
+  resend(): readonly Uint8Array[] {
+    return this.#streams
+      .values()
+      .filter((stream) => isWaiting(stream) && stream.waits++ > 0)
+      .flatMap(({ acknowledged, unacknowledged, state, ...stream }) =>
+        // A copy that has sent nothing since then makes the same frames, and any FIN.
+        flush({
+          ...{ ...stream, acknowledged, unacknowledged: new Uint8Array() },
+          ...{ next: acknowledged, unsent: unacknowledged },
+          state: state === 'closed' ? 'closing' : 'open',
+        }),
+      )
+  }
 
   /** Takes a segment for the server's port. It keeps no reference to the frame. */
   take(segment: TcpSegment): StreamStep {
@@ -71,6 +97,12 @@ export class DnsStreams {
       return { frames: flags & RESET ? [] : [emit({ ...streamOf(segment), next: ack }, RESET)] }
     }
     stream.windowEnd = (ack + window) >>> 0
+    const newly = ahead(ack, stream.acknowledged)
+    if (newly > 0 && ahead(ack, stream.next) <= 0) {
+      stream.unacknowledged = stream.unacknowledged.subarray(newly)
+      stream.acknowledged = ack
+      stream.waits = 0
+    }
     if (data.length === 0 && !(flags & FIN)) return { frames: flush(stream) }
     if (sequence === stream.expected && stream.state === 'open') {
       stream.heard = join([stream.heard, data])
@@ -106,7 +138,13 @@ function streamOf(segment: TcpSegment): DnsStream {
     // The client's number is random, so a repeated SYN gets the same answer, and no other does.
     ...{ expected: (sequence + 1) >>> 0, next: sequence, windowEnd: sequence },
     ...{ heard: new Uint8Array(), unsent: new Uint8Array(), pending: 0, state: 'open' },
+    // The client repeats its SYN if the answer to it is lost.
+    ...{ acknowledged: (sequence + 1) >>> 0, unacknowledged: new Uint8Array(), waits: 0 },
   }
+}
+
+function isWaiting({ next, acknowledged, waits }: DnsStream): boolean {
+  return next !== acknowledged && waits <= RESENDS_MAX
 }
 
 /** Removes the complete messages from what has been heard. */
@@ -123,14 +161,14 @@ function takeQueries(stream: DnsStream): Uint8Array[] {
 
 /** Sends what the client's window allows, and ends the stream after the last response. */
 function flush(stream: DnsStream): Uint8Array[] {
+  const { unsent, unacknowledged, segmentBytes } = stream
+  const room = Math.min(ahead(stream.windowEnd, stream.next), WINDOW_MAX - unacknowledged.length)
+  const data = unsent.subarray(0, Math.max(room, 0))
   const frames: Uint8Array[] = []
-  for (;;) {
-    const room = ahead(stream.windowEnd, stream.next)
-    const size = Math.min(stream.unsent.length, stream.segmentBytes, room)
-    if (size <= 0) break
-    frames.push(emit(stream, 0, stream.unsent.subarray(0, size)))
-    stream.unsent = stream.unsent.subarray(size)
-  }
+  for (let at = 0; at < data.length; at += segmentBytes)
+    frames.push(emit(stream, 0, data.subarray(at, at + segmentBytes)))
+  stream.unsent = unsent.subarray(data.length)
+  if (data.length > 0) stream.unacknowledged = join([unacknowledged, data])
   if (stream.state !== 'closing' || stream.pending + stream.unsent.length > 0) return frames
   stream.state = 'closed'
   return [...frames, emit(stream, FIN)]
