@@ -195,6 +195,7 @@ export class Site implements AsyncDisposable {
       publisher: () => undefined,
       askState: (work: () => unknown) => work(),
       directory: { offersOf },
+      members: () => [],
       membership: { status: () => ({ network: { name: 'garden' } }) },
       vms: { definitions: { get, find: get, all: this.vms }, own: {}, untilKnown: () => {} },
     } as never)

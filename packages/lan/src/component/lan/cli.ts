@@ -35,6 +35,8 @@ const PUBLIC_RANGE =
   'these addresses are public, so anyone on the Internet can reach their ports, past the ' +
   "gateways' firewalls. Each has its own MAC address, for which a hoster may block the server. " +
   'To publish ports on a rented server, run: mycelium lan range own'
+const FORGETS_OWN =
+  'runs an earlier release, which returns to DHCP when it changes published ports: update it'
 const VM = ['<vm>', 'VM name'] as const
 const PUBLISH = 'Give a VM one of them: mycelium lan publish VM -p 80:80'
 
@@ -97,9 +99,10 @@ const addRange: AddCommand = (lan, act) => {
     act(async (options: Options, context) => {
       const [range = ''] = command.args
       const init = { paths: pathsOf(options), signal: context.signal }
-      const risks = options.yes ? [] : await risksOf(range, init)
+      const risks = await risksOf(range, init)
       if (!(await acceptLosses(risks, options, context))) return EXIT_CONFLICT
       const result = await clientOf(LAN_COMMANDS)('house.range', { range }, init)
+      if (result.earlierNode) context.note(`warning: ${result.earlierNode} ${FORGETS_OWN}`)
       context.result('mycelium.house.range/1', result, () =>
         rangeLines(result).map((line) => context.typed(line)),
       )

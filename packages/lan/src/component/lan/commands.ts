@@ -116,7 +116,14 @@ export const LAN_COMMANDS = {
     isAudited: true,
     auditedFields: ['range'],
     input: z.lazy(() => z.object({ range: z.string().max(64) })),
-    output: z.lazy(() => z.object({ range: z.string().optional(), isHere: z.boolean() })),
+    output: z.lazy(() =>
+      z.object({
+        range: z.string().optional(),
+        isHere: z.boolean(),
+        /** For `own`: a member whose release does not know that choice, and drops it. */
+        earlierNode: z.string().optional(),
+      }),
+    ),
   },
   'house.accept': {
     summary: 'Accept the addresses that have changed',

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import {
+  findEarlierMember,
   type Handlers,
   type InputOf,
   NotReadyError,
@@ -63,6 +64,8 @@ import { type DatedPlan, isLarge, type StoredPlan } from './store.ts'
 
 const UNDO_MS_MAX = 10_000
 const KEY_BYTES = 32
+/** The first version that knows `lan range own`. Earlier ones drop it when they write the plan. */
+const OWN_SINCE = '0.2.0'
 
 type Commands = typeof LAN_COMMANDS
 type Input<Name extends keyof Commands> = InputOf<Commands[Name]>
@@ -208,9 +211,13 @@ class LanCommands {
     const [old] = range === 'own' ? gatewaysWithout(this.#deps.directory, 'own') : []
     if (old !== undefined) throw tooOld(`the gateway ${old} is too old for lan range own`)
     await this.#change((plan) => withRange(plan, range), options)
-    return range
-      ? { range: formatRange(range), isHere: linksTo(range).length > 0 }
-      : { isHere: false }
+    if (!range) return { isHere: false }
+    const earlierNode = range === 'own' ? findEarlierMember(this.#deps, OWN_SINCE) : undefined
+    return {
+      range: formatRange(range),
+      isHere: linksTo(range).length > 0,
+      ...(earlierNode && { earlierNode }),
+    }
   }
 
   async publish(
