@@ -2,9 +2,12 @@
 import { once } from 'node:events'
 import { chmodSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
+import { pathsOf } from '@mycelium/component/cli'
 import { DEFAULT_PORTS, firewallPortsOf, formatPorts, portUsesOf } from '@mycelium/component/core'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { resolveConfig } from '../src/config/config.ts'
+import { COMPONENTS } from '../src/components.ts'
+import { setUpStandalone } from '@mycelium/setup'
 import { offerPorts, portsOfNode } from '@mycelium/setup/firewall'
 import { BUNDLE } from './bundle.ts'
 import { must, Place } from './commands-kit.ts'
@@ -100,6 +103,19 @@ it('without a known firewall, only --open-ports says that it has opened nothing'
   expect(await offer(false)).toEqual([])
   expect(await offer(true)).toEqual([expect.stringMatching(/no port was opened.*7750-7756\/tcp/)])
   expect(changes()).toEqual([])
+})
+
+it('--open-ports on an edge opens only the two ports of its relays', async () => {
+  install('ufw', 'status) echo Status: active')
+  const roster = { fullNodes: [], members: [], revoked: [] }
+  const identity = { version: 1, seed: 'ab'.repeat(32), address: '203.0.113.7', roster }
+  place.put('edge/edge.json', JSON.stringify(identity))
+  const paths = pathsOf({ dataDir: place.path('edge') })
+  const edge = await COMPONENTS.find(({ name }) => name === 'edge')?.loadStandalone?.(paths)
+  const init = { paths, args: [], isService: false, openPorts: true, yes: undefined }
+  const context = { signal: new AbortController().signal, note: () => {} }
+  await setUpStandalone(edge!, init, context as never)
+  expect(changes()).toEqual([7752, 7755].map((port) => `ufw allow ${port}/tcp comment mycelium`))
 })
 
 it('prints the commands for the ports that ufw does not admit yet', async () => {

@@ -105,4 +105,21 @@ describe.skipIf(!mayRun)(`a visitor at the edge${NOT_TRIED}`, () => {
       expect(await site.outside.ask('open', EDGE, 'photos.test')).toContain('photos greets')
     }, PATIENCE)
   })
+
+  it('reaches only a holder that a full node lists as a member and a gateway', async () => {
+    const node = await holder()
+    const [key, other] = node === GATEWAYS[0] ? [1, 2] : [2, 1]
+    const isShown = async (members: number[], gateways: number[], served?: number[]) => {
+      const fullNode = peer(site.lan.namespace)
+      await using _ = { [Symbol.asyncDispose]: async () => void (await fullNode.end('kill')) }
+      await fullNode.ask('connectFullNode', EDGE, members, gateways)
+      await vi.waitFor(async () => {
+        const status = await site.gateways.get(node)?.ask('edgeStatus')
+        expect(status?.served.filter((port) => port === EDGE_PORTS.https)).toEqual(served)
+      }, PATIENCE)
+    }
+    await isShown([key, other], [other], [])
+    await isShown([other], [other], undefined)
+    await isShown([key, other], [key, other], [EDGE_PORTS.https])
+  })
 })

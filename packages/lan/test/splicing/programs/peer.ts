@@ -64,6 +64,10 @@ const verbs = {
     return greeting
   },
   echo: async (bytes: number) => void (await Promise.all(kept.map((one) => echo(one, bytes)))),
+  async connectFullNode(host: string, members: number[], gateways: number[]) {
+    const { connectFullNode } = await import('../../edge-kit.ts')
+    connectFullNode(host, members, gateways)
+  },
   runEdge: async (address: string) => await (await import('../../edge-kit.ts')).runEdge(address),
   closeAll: async () => kept.splice(0).forEach((socket) => socket.destroy()),
   /** Sends an HTTP request in two writes, with its `Host` in the fourth segment. */
