@@ -5,10 +5,10 @@ export const FINDINGS = defineFindings({
   'edge-unknown-nodes': {
     scope: 'network',
     severity: 'warning',
-    message: 'the edge gives {nodes} rights that no full node confirms',
+    message: 'the edge {address} gives {nodes} rights that no full node confirms',
     fix:
       'update the edge and all full nodes. If this stays, run mycelium edge remove, and then ' +
-      'mycelium edge add {address}',
+      'mycelium edge add ADDRESS',
     delayMs: 60_000,
   },
 })
