@@ -53,4 +53,4 @@ export const KEPT_OPTION: RegExp =
 
 /** The paths of the serial devices that a project may use. */
 export const SERIAL_PATH: RegExp =
-  /^\/dev\/(?:tty(?:USB|ACM|AMA|S)\d+|serial\d|pts\/\d+|serial\/by-(?:id|path)\/\w[\w.+@=#-]*)$/
+  /^\/dev\/(?:tty(?:USB|ACM|AMA|S)\d+|serial\d|pts\/\d+|serial\/by-(?:id|path)\/\w[\w.:+@=#-]*)$/

@@ -22,10 +22,18 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <time.h>
 #include <unistd.h>
 
 enum { PORTS = 4, HEADER = 3, PAYLOAD_MAX = 4096, WINDOW = 16384 };
 enum { HELLO = 1, DATA, ACK, PING, LINE };
+
+/* Input that no program has read for this long is dropped, since one would take it for news. */
+#ifndef UNREAD_MS_MAX
+#define UNREAD_MS_MAX 60000
+#endif
+/* The daemon pings every 10 s. A longer gap may be a pause of the guest, in which nobody reads. */
+enum { GAP_MS_MAX = 15000 };
 
 struct buffer {
   uint8_t bytes[WINDOW];
@@ -45,6 +53,11 @@ struct port {
   int is_resumed;
   /* The speed and the flags that this connection was told last. */
   uint32_t line[2];
+  /* The terminal's unread bytes at the last event, its time, and for how long none were read. */
+  int unread;
+  uint64_t seen_ms, unread_ms;
+  /* True if the terminal had no room for all of `input` at the last event. */
+  int was_full;
 };
 
 static struct port ports[PORTS];
@@ -153,15 +166,35 @@ static void tell_line(struct port *port) {
   tell(port, LINE, line, sizeof line);
 }
 
+static void drop_old_input(struct port *port) {
+  struct timespec now;
+  clock_gettime(CLOCK_MONOTONIC, &now);
+  const uint64_t now_ms = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+  int unread = 0;
+  ioctl(port->slave, TIOCINQ, &unread);
+  const int is_read = unread == 0 || unread < port->unread;
+  port->unread_ms = is_read ? 0 : port->unread_ms + smaller(now_ms - port->seen_ms, GAP_MS_MAX);
+  port->seen_ms = now_ms;
+  port->unread = unread;
+  if (port->unread_ms <= UNREAD_MS_MAX) return;
+  ioctl(port->slave, TCFLSH, TCIFLUSH);
+  port->unread_ms = 0;
+  port->unread = 0;
+}
+
 static void forward(struct port *port) {
+  drop_old_input(port);
   // A program's exclusive use would outlast it, since the terminal stays open here.
   ioctl(port->slave, TIOCNXCL);
   const ssize_t count = write(port->master, port->input.bytes, port->input.length);
   if (count > 0) {
     drop(&port->input, (size_t)count);
     port->taken += (uint64_t)count;
+    // A full terminal gets room only when a program reads.
+    if (port->was_full) port->unread_ms = 0;
     if (port->is_resumed) acknowledge(port);
   }
+  port->was_full = port->input.length > 0;
   if (port->is_resumed) tell_line(port);
   while (port->is_resumed && port->sent < port->output.length) {
     const size_t length = smaller(port->output.length - port->sent, PAYLOAD_MAX);

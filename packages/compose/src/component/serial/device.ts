@@ -5,20 +5,48 @@ import { isatty, ReadStream } from 'node:tty'
 import { promisify } from 'node:util'
 import type { LineSettings } from '../../core/serial/frames.ts'
 
-const STTY_MS_MAX = 10_000
+const OPEN_FLAGS = constants.O_RDWR | constants.O_NOCTTY | constants.O_NONBLOCK
+const RUN_MS_MAX = 10_000
+/** How long earlier output may take to leave with the former settings. */
+const DRAIN_MS_MAX = 2_000
 /** With `clocal`, opening the device does not wait for a modem's carrier. */
 const RAW = ['raw', '-echo', '-iexten', 'cs8', '-parenb', 'clocal', 'cread']
+/**
+ * Sets any speed, which `stty` can only since coreutils 9.8. It reads the kernel's `termios2` with
+ * TCGETS2, replaces both speeds in `c_cflag` by BOTHER, and writes it with TCSETS2. The numbers are
+ * the same on x86-64 and arm64. Every Debian and Ubuntu has Perl.
+ */
+const SET_SPEED = `my ($path, $baud) = @ARGV; my $line = "\\0" x 44;
+sysopen(my $tty, $path, ${OPEN_FLAGS}) or die "$!\\n";
+ioctl($tty, 0x802c542a, $line) or die "$!\\n";
+substr($line, 8, 4) = pack("L", unpack("x8 L", $line) & ~0x100f100f | 0x1000);
+substr($line, 36, 8) = pack("L L", $baud, $baud);
+ioctl($tty, 0x402c542b, $line) or die "the speed $baud cannot be set: $!\\n";`
 
 /** Returns a stream that can also be written to. */
 export async function openDevice(path: string): Promise<ReadStream> {
-  const fd = await promisify(open)(
-    path,
-    constants.O_RDWR | constants.O_NOCTTY | constants.O_NONBLOCK,
-  )
+  // The last close of a port waits up to 30 s for its output to leave, and a stream is closed on
+  // the main thread. So this descriptor outlasts the stream, and the thread pool closes it.
+  const last = await promisify(open)(path, OPEN_FLAGS)
+  try {
+    if (!isatty(last)) throw new Error(`${path} is no serial device`)
+    await stty(path, ['-drain', ...RAW])
+    const release = async (): Promise<void> => {
+      // Without flow control, a device that withholds CTS no longer holds the output back.
+      await stty(path, ['-drain', '-crtscts']).catch(() => {})
+      close(last, () => {})
+    }
+    return (await openStream(path)).once('close', () => void release())
+  } catch (error) {
+    await promisify(close)(last)
+    throw error
+  }
+}
+
+async function openStream(path: string): Promise<ReadStream> {
+  const fd = await promisify(open)(path, OPEN_FLAGS)
   let device: ReadStream | undefined
   try {
-    if (!isatty(fd)) throw new Error(`${path} is no serial device`)
-    await stty(path, RAW)
     device = new ReadStream(fd)
     return device
   } finally {
@@ -31,11 +59,21 @@ export async function openDevice(path: string): Promise<ReadStream> {
 export async function setLine(path: string, settings: LineSettings): Promise<void> {
   const { baud, hasTwoStopBits, hasFlowControl } = settings
   const flag = (name: string, isSet: boolean): string => (isSet ? name : `-${name}`)
-  await stty(path, [`${baud}`, flag('cstopb', hasTwoStopBits), flag('crtscts', hasFlowControl)])
+  const flags = [flag('cstopb', hasTwoStopBits), flag('crtscts', hasFlowControl)]
+  // The output never leaves while the device withholds CTS.
+  await stty(path, flags, DRAIN_MS_MAX).catch(() => stty(path, ['-drain', ...flags]))
+  await stty(path, ['-drain', `${baud}`]).catch(() =>
+    run('perl', ['-e', SET_SPEED, path, `${baud}`], RUN_MS_MAX),
+  )
 }
 
-async function stty(path: string, words: readonly string[]): Promise<void> {
-  await promisify(execFile)('stty', ['-F', path, ...words], { timeout: STTY_MS_MAX }).catch(
+function stty(path: string, words: readonly string[], timeoutMs = RUN_MS_MAX): Promise<void> {
+  return run('stty', ['-F', path, ...words], timeoutMs)
+}
+
+async function run(program: string, args: readonly string[], timeout: number): Promise<void> {
+  const env = { ...process.env, LC_ALL: 'C' }
+  await promisify(execFile)(program, args, { timeout, env }).catch(
     (cause: Error & { readonly stderr?: string }) => {
       throw new Error(cause.stderr?.split('\n')[0] || cause.message, { cause })
     },

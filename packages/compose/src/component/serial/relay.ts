@@ -69,7 +69,7 @@ export class SerialRelay {
       .on('error', (error) => lost.abort(error))
       .on('close', () => lost.abort(new Error('it has been removed')))
       .on('data', (bytes: Buffer) => {
-        this.#send(this.#stream.read(bytes))
+        this.#send(this.#stream.read(bytes, this.#deps.clock.now()))
         if (this.#stream.isFull) device.pause()
       })
     for (; !signal.aborted; await pause(RETRY_MS, signal, this.#deps.clock)) {
@@ -137,12 +137,13 @@ export class SerialRelay {
   }
 
   async #take(device: ReadStream, frame: FromGuest): Promise<void> {
+    const now = this.#deps.clock.now()
     switch (frame.type) {
       case 'hello':
         this.problem = undefined
-        return this.#send(this.#stream.resume(frame.session, frame.offset))
+        return this.#send(this.#stream.resume(frame.session, frame.offset, now))
       case 'ack':
-        return this.#send(this.#stream.acknowledged(frame.offset))
+        return this.#send(this.#stream.acknowledged(frame.offset, now))
       case 'line':
         this.problem = await setLine(this.#path, frame.settings).then(() => undefined, messageOf)
         return

@@ -1,14 +1,16 @@
 /** Runs the relay between a pseudo-terminal and the guest's real program, on this machine. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { once } from 'node:events'
+import { existsSync, mkdtempSync, readdirSync, readlinkSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createSystemClock } from '@mycelium/interface/system'
 import { runCompiler } from '@mycelium/test-support/compiler'
 import { openPseudoTerminal } from '@mycelium/test-support/pseudo-terminal'
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
-import { openDevice } from '../../../src/component/serial/device.ts'
+import { openDevice, setLine } from '../../../src/component/serial/device.ts'
 import { type RelayDeps, SerialRelay } from '../../../src/component/serial/relay.ts'
+import { ManualClock } from '../../manual-clock.ts'
 
 vi.setConfig({ testTimeout: 180_000 })
 const PATIENCE = { timeout: 120_000, interval: 20 }
@@ -16,7 +18,10 @@ const folder = mkdtempSync(join(tmpdir(), 'serial-'))
 const program = join(folder, 'serial')
 const source = join(import.meta.dirname, '../../../../images/guest/serial.c')
 
-beforeAll(() => runCompiler('gcc', ['-Wall', '-Wextra', '-Werror', '-o', program, source]))
+const compile = (...args: string[]) =>
+  runCompiler('gcc', ['-Wall', '-Wextra', '-Werror', ...args, source])
+
+beforeAll(() => compile('-o', program))
 afterAll(() => rmSync(folder, { recursive: true }))
 
 const numbered = (from: number, count: number): string =>
@@ -36,7 +41,12 @@ async function boot() {
 }
 
 /** @param cutAfter - for each connection in turn, after how many bytes from the guest it is lost */
-function relayOf(device: string, socket: () => string, cutAfter: number[] = []) {
+function relayOf(
+  device: string,
+  socket: () => string,
+  cutAfter: number[] = [],
+  clock = createSystemClock(),
+) {
   let child: ChildProcess | undefined
   const connect: RelayDeps['connect'] = async (work, signal) => {
     const own = spawn(program, ['connect', socket()], { signal, killSignal: 'SIGKILL' })
@@ -53,10 +63,7 @@ function relayOf(device: string, socket: () => string, cutAfter: number[] = []) 
     await work({ write, output: output(cutAfter.shift()) }).finally(() => own.kill())
   }
   let hasFailed = false
-  const relay = new SerialRelay(
-    { clock: createSystemClock(), connect, isPeerSilent: async () => hasFailed },
-    device,
-  )
+  const relay = new SerialRelay({ clock, connect, isPeerSilent: async () => hasFailed }, device)
   const end = new AbortController()
   const done = relay.run(end.signal)
   const stop = (): Promise<void> => (end.abort(), done)
@@ -133,4 +140,94 @@ it('says why a device does not work', async () => {
   expect(relay.problem).toBeUndefined()
   device[Symbol.dispose]()
   await vi.waitUntil(() => relay.problem, PATIENCE)
+})
+
+/** Returns the 32 bits at an offset of what an ioctl says about a terminal. */
+function ask(path: string, request: number, offset: number): number {
+  const script = `sysopen(T, $ARGV[0], 04402) or die; $_ = "\\0" x 44; ioctl(T, ${request}, $_) or die;
+    print unpack("x${offset} L", $_)`
+  return Number(execFileSync('perl', ['-e', script, path]))
+}
+const speedOf = (path: string): number => ask(path, 0x802c542a, 40)
+const unreadOf = (path: string): number => ask(path, 0x541b, 0)
+const LINE = { baud: 9_600, hasTwoStopBits: true, hasFlowControl: false }
+
+it.each([250_000, 74_880])(
+  'sets the speed %d with its flags, and a usual one again',
+  async (baud) => {
+    using device = await openPseudoTerminal()
+    await setLine(device.path, { ...LINE, baud })
+    expect(speedOf(device.path)).toBe(baud)
+    expect(String(execFileSync('stty', ['-F', device.path, '-a']))).toContain(' cstopb')
+    await setLine(device.path, LINE)
+    expect(speedOf(device.path)).toBe(9_600)
+  },
+)
+
+it('opens and sets up a device whose output never leaves', async () => {
+  using device = await openPseudoTerminal()
+  // A pseudo-terminal has no queue of output, so this stty fails where the real one would wait.
+  const real = String(execFileSync('which', ['stty'])).trim()
+  const script = `#!/bin/sh\ncase "$*" in *-drain*) exec ${real} "$@" ;; esac\nexit 1\n`
+  writeFileSync(join(folder, 'stty'), script, { mode: 0o755 })
+  vi.stubEnv('PATH', `${folder}:${process.env['PATH']}`)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const stream = await openDevice(device.path)
+  onTestFinished(() => void stream.destroy())
+  await setLine(device.path, LINE)
+  expect(String(execFileSync(real, ['-F', device.path, '-a']))).toContain(' cstopb')
+})
+
+it('does not make the last close of a device on the main thread', async () => {
+  using device = await openPseudoTerminal()
+  const isOpen = (): boolean =>
+    readdirSync('/proc/self/fd').some((fd) => {
+      const link = `/proc/self/fd/${fd}`
+      return existsSync(link) && readlinkSync(link) === device.path
+    })
+  const stream = await openDevice(device.path)
+  await setLine(device.path, { ...LINE, hasFlowControl: true })
+  await once(stream.destroy(), 'close')
+  expect(isOpen()).toBe(true)
+  await vi.waitUntil(() => !isOpen(), PATIENCE)
+  expect(String(execFileSync('stty', ['-F', device.path, '-a']))).toContain('-crtscts')
+})
+
+it('drops input that no program in the guest reads', async () => {
+  const [impatient, ports] = [join(folder, 'impatient'), mkdtempSync(join(folder, 'ports-'))]
+  await compile('-DUNREAD_MS_MAX=0', '-o', impatient)
+  const server = spawn(impatient, ['serve', ports], { stdio: 'inherit' })
+  onTestFinished(() => void server.kill())
+  await vi.waitUntil(() => existsSync(join(ports, '3')), PATIENCE)
+  using device = await openPseudoTerminal()
+  const [port, clock] = [join(ports, '0'), new ManualClock()]
+  relayOf(device.path, () => `${port}.sock`, [], clock)
+  writeFileSync(port, 'a')
+  await vi.waitUntil(() => device.received(), PATIENCE)
+  device.send('old')
+  await vi.waitUntil(() => unreadOf(port) > 0, PATIENCE)
+  await vi.waitUntil(() => (clock.advance(1_000), unreadOf(port) === 0), PATIENCE)
+})
+
+it('connects again within 7 s if the guest and another machine fall silent', async () => {
+  using device = await openPseudoTerminal()
+  const [clock, end] = [new ManualClock(), new AbortController()]
+  const connectedAt: number[] = []
+  let writeCount = 0
+  const connect: RelayDeps['connect'] = async (work, signal) => {
+    connectedAt.push(clock.now())
+    async function* output() {
+      yield Uint8Array.of(1, 0, 16, ...new Uint8Array(16))
+      if (!signal.aborted) await once(signal, 'abort')
+    }
+    await work({ write: () => void writeCount++, output: output() })
+  }
+  const relay = new SerialRelay({ clock, connect, isPeerSilent: async () => true }, device.path)
+  const done = relay.run(end.signal)
+  onTestFinished(() => (end.abort(), done))
+  await vi.waitUntil(() => writeCount === 2, PATIENCE)
+  device.send('a')
+  await vi.waitUntil(() => writeCount === 3, PATIENCE)
+  await vi.waitUntil(() => connectedAt.length > 1 || clock.skipToNextTimer(), PATIENCE)
+  expect(connectedAt[1]).toBeLessThanOrEqual(7_000)
 })

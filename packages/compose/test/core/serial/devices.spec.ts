@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { assignDevices, withSerialPorts } from '../../../src/core/serial/devices.ts'
+import { assignDevices, serialPathsOf, withSerialPorts } from '../../../src/core/serial/devices.ts'
 import type { ProjectSource } from '../../../src/core/project-source.ts'
 
 const [USB, ACM] = ['/dev/ttyUSB0', '/dev/ttyACM0']
@@ -48,4 +48,12 @@ it('refuses more devices than the guest has ports', () => {
   expect(assignDevices(paths, { listed, own: [], ofOthers: [] }).lacks).toEqual([
     'a project can have at most 4 serial devices',
   ])
+})
+
+it.each([
+  '/dev/serial/by-path/pci-0000:00:14.0-usb-0:2:1.0-port0',
+  '/dev/serial/by-id/usb-Espressif_USB_JTAG_serial_debug_unit_F4:12:FA:00:00:01-if00',
+])('takes %s for a serial device', (source) => {
+  const model = { services: { hub: { devices: [{ source, target: '/dev/zigbee' }] } } }
+  expect(serialPathsOf(model as unknown as ProjectSource['model'])).toEqual([source])
 })
