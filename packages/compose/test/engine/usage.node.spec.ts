@@ -19,11 +19,10 @@ const apply = (db: ComposeService, rest?: Partial<ProjectSource>): Promise<unkno
 const sh = (script: string): Promise<unknown> =>
   execute(engine, { service: 'db', command: ['sh', '-c', script] })
 
-/** Two first measurements at the same moment start a probe each. */
 async function stopProbes(): Promise<void> {
   const query = { filters: JSON.stringify({ label: ['mycelium-usage'] }) }
   const probes = await api.json<{ Id: string }[]>('GET /containers/json', { query })
-  expect(probes).not.toEqual([])
+  expect(probes).toHaveLength(1)
   for (const { Id } of probes) await api.call(`POST /containers/${Id}/stop`)
 }
 
