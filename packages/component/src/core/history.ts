@@ -12,7 +12,8 @@ export interface NewEvent {
   readonly isTrouble?: boolean | undefined
   /**
    * Identifies one occurrence that several nodes report, such as the epoch of a takeover. Without
-   * it, consecutive reports of the same type and subject within a minute are one event.
+   * it, consecutive reports of the same type and subject within a minute are one event. Reports
+   * with the same UUID are one event however far apart they are.
    */
   readonly occurrence?: string | undefined
   /** How long its subject was measured to be silent because of it. */

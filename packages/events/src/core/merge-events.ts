@@ -3,6 +3,8 @@ import type { NewEvent } from '@mycelium/component/core'
 
 /** Reports of different nodes that are at most this far apart may tell of the same thing. */
 const SAME_WITHIN_MS = 60_000
+/** Such an occurrence is never used again, and a daemon may repeat its report after a restart. */
+const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/
 
 /** An event as full nodes keep it. */
 export interface NetworkEvent extends NewEvent {
@@ -47,7 +49,9 @@ export function describeEvent({ message, waitedMs }: NewEvent): string {
 }
 
 function belongsTo({ event: first, reporters }: Group, event: NetworkEvent): boolean {
-  if (event.type !== first.type || event.at - first.at > SAME_WITHIN_MS) return false
+  if (event.type !== first.type) return false
+  if (UUID.test(event.occurrence ?? '')) return true
+  if (event.at - first.at > SAME_WITHIN_MS) return false
   return event.occurrence !== undefined || !reporters.has(event.node)
 }
 

@@ -3,11 +3,13 @@ import { describeEvent, mergeEvents } from '../../src/index.ts'
 import { eventOf } from '../event-of.ts'
 
 const bob = { node: 'bob' }
+const change = { occurrence: crypto.randomUUID() }
 
 it.each([
   ['sorts, and drops copies', [eventOf(2), eventOf(1), eventOf(2)], '1. 2.'],
   ['joins the reports of two nodes', [eventOf(1), eventOf(60_001, bob)], '1.'],
   ['keeps them if they are far apart', [eventOf(1), eventOf(60_002, bob)], '1. 60002.'],
+  ['joins a report with its repetition', [eventOf(1, change), eventOf(600_000, change)], '1.'],
   ['keeps subjects apart', [eventOf(1), eventOf(2, { ...bob, subject: 'db' })], '1. 2.'],
   ['keeps a relapse', [eventOf(1), eventOf(2, { type: 'back' }), eventOf(3, bob)], '1. 2. 3.'],
   [
