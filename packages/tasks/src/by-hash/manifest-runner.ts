@@ -32,8 +32,16 @@ import type { CommandOutcome } from './wasi-host.ts'
 export const PAGE_BYTES = 65_536
 /** An output is hashed in slices of this size, so that the node stays responsive. */
 const SLICE_BYTES = 2 ** 20
+/** The bytes that a worker holds for each byte of a module, which it rewrites and compiles. */
+const MODULE_COPIES = 6
+/** The same for the output, whose buffer grows by copying. */
+const OUTPUT_COPIES = 2
+/**
+ * A task's whole budget, as a multiple of the limit of its memory. With the default limit, it has
+ * room for the largest module, input and output together.
+ */
+const BUDGET_FACTOR = 5.5
 const LIMITS = {
-  outputBytesMax: BLOB_BYTES_MAX,
   filesMax: FILES_MAX,
   pathBytesMax: PATH_BYTES_MAX,
   errorBytesMax: ERROR_BYTES_MAX,
@@ -79,7 +87,7 @@ export class ManifestRunner {
     const { runner, fetcher } = this.#deps
     const task = decodeTaskManifest(manifest)
     const { timeoutMsMax } = runner.config
-    this.#checkMemory(Math.ceil(task.memoryBytes / PAGE_BYTES))
+    const outputBytesMax = this.#admit(task, task.memoryBytes)
     if (task.timeoutMs > timeoutMsMax)
       throw new TaskLimitError('timeout ms', { got: task.timeoutMs, max: timeoutMsMax })
     await using held = new AsyncDisposableStack()
@@ -92,15 +100,27 @@ export class ManifestRunner {
     return await runner.occupy(
       (signal, runModule) =>
         loaded === 'command'
-          ? this.#runCommand(task, { module, input, files }, signal)
+          ? this.#runCommand(task, { module, input, files }, { outputBytesMax, signal })
           : this.#runPlain(task, { module: loaded, input }, runModule),
       options,
     )
   }
 
-  #checkMemory(got: number): void {
-    const max = this.memoryPagesMax
-    if (got > max) throw new TaskLimitError('memory pages', { got, max })
+  /**
+   * Charges all that the worker will hold for a task to its budget, and returns the size of the
+   * output for which the rest has room.
+   * @throws {TaskLimitError} the program's memory exceeds the limit, or the whole the budget
+   */
+  #admit({ module, input }: TaskManifest, memoryBytes: number): number {
+    const check = (bytes: number, max: number): number => {
+      const got = Math.ceil(bytes / PAGE_BYTES)
+      if (got > max) throw new TaskLimitError('memory pages', { got, max })
+      return max * PAGE_BYTES - bytes
+    }
+    check(memoryBytes, this.memoryPagesMax)
+    const heldBytes = memoryBytes + MODULE_COPIES * module.sizeBytes + input.sizeBytes
+    const restBytes = check(heldBytes, Math.floor(BUDGET_FACTOR * this.memoryPagesMax))
+    return Math.min(BLOB_BYTES_MAX, Math.floor(restBytes / OUTPUT_COPIES))
   }
 
   async #load({ hash, sizeBytes, file }: HeldBlob): Promise<TaskModule | 'command'> {
@@ -121,24 +141,29 @@ export class ManifestRunner {
     const { args, env, files, timeoutMs } = task
     if (args.length + env.length + files.length > 0)
       throw new TaskModuleError('only a WASI program takes arguments, variables and files')
-    this.#checkMemory(module.memoryPagesMax)
-    const limits = { timeoutMs, outputBytesMax: BLOB_BYTES_MAX }
+    const outputBytesMax = this.#admit(task, module.memoryPagesMax * PAGE_BYTES)
+    const limits = { timeoutMs, outputBytesMax }
     const stdout = await runModule({ module, input: await readFile(input.file), ...limits })
     return await this.#store(task, { exitCode: 0, trap: '', stdout, stderr: NOTHING, files: [] })
   }
 
-  async #runCommand(task: TaskManifest, blobs: Fetched, signal: AbortSignal): Promise<Uint8Array> {
+  async #runCommand(
+    task: TaskManifest,
+    blobs: Fetched,
+    { outputBytesMax, signal }: { readonly outputBytesMax: number; readonly signal: AbortSignal },
+  ): Promise<Uint8Array> {
     const { threads } = this.#deps
     if (threads === undefined) throw new TaskModuleError('this worker has no WASI host')
     const files = []
     for (const [path, { file }] of blobs.files) files.push({ path, bytes: await readFile(file) })
     const { env, memoryBytes: memoryBytesMax, timeoutMs } = task
     const [args, stdin] = [['task', ...task.args], await readFile(blobs.input.file)]
-    const init = { ...LIMITS, args, env, stdin, files, seed: seedOf(task), memoryBytesMax }
+    const limits = { ...LIMITS, memoryBytesMax, outputBytesMax }
+    const init = { ...limits, args, env, stdin, files, seed: seedOf(task) }
     const outcome = await threads.run(blobs.module, init, { timeoutMs, signal })
     if (outcome.type === 'exited') return await this.#store(task, outcome)
     if (outcome.type === 'too-long')
-      throw new TaskLimitError('output bytes', { got: outcome.outputBytes, max: BLOB_BYTES_MAX })
+      throw new TaskLimitError('output bytes', { got: outcome.outputBytes, max: outputBytesMax })
     const errors = { refused: TaskModuleError, trapped: TaskTrapError, exhausted: TaskCrashedError }
     throw new errors[outcome.type](outcome.why.slice(0, REASON_CHARS_MAX))
   }

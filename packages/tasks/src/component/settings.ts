@@ -7,7 +7,10 @@ const shape = {
    * docs/how-to/tasks.md.
    */
   taskThreads: wholeNumber(0, 256).default(0),
-  /** The most memory that this node gives one WASI task, including the task's files. */
+  /**
+   * The most memory that this node gives one WASI task, including the task's files. Together with
+   * its module, input and output, a task may take 5.5 times as much.
+   */
   taskMemoryMebibytes: wholeNumber(1, TASK_MEBIBYTES_MAX).default(512),
   /** The capabilities that this node offers to `task run --requires`, such as `ffmpeg@6`. */
   taskCapabilities: taskCapabilities.default([]),
