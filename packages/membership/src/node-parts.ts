@@ -132,11 +132,11 @@ export async function openNodeParts(
 
 /** Returns the subset of the parts that a component may use. */
 export function offlineContextOf(
-  { membership, audit, paths }: NodeParts,
+  { membership, refusals, paths }: NodeParts,
   { name }: Component,
 ): OfflineContext {
   const folder = join(paths.dataFolder, 'components', name)
-  return { random: createSystemRandom(), membership, audit, paths, folder }
+  return { random: createSystemRandom(), membership, audit: refusals.allowed, paths, folder }
 }
 
 /**

@@ -111,12 +111,12 @@ export class NodeRun implements AsyncDisposable {
   }
 
   #dispatcherOf(name: string): Dispatcher {
-    const { audit, composition } = this.#deps
+    const { composition } = this.#deps
     const owned = composition.commands.get(name)
     if (!owned) throw new UsageError('there is no such command')
     if (owned.spec.where === 'offline') throw new UsageError(`${name} works only without a daemon`)
     return {
-      audit,
+      audit: this.#refusals.allowed,
       refusals: this.#refusals,
       command: () => owned,
       ruleOf: () => owned.spec.access,
@@ -164,14 +164,14 @@ export class NodeRun implements AsyncDisposable {
   }
 
   #createContext({ name, words }: Component): NodeContext {
-    const { clock, random, membership, audit, paths, links, isRevoked } = this.#deps
+    const { clock, random, membership, paths, links, isRevoked } = this.#deps
     const seed = membership.nodePrivateKey().subarray(0, SEED_BYTES)
     const { node } = membership
     return {
       clock,
       random,
       membership,
-      audit,
+      audit: this.#refusals.allowed,
       paths,
       seed,
       folder: join(paths.dataFolder, 'components', name),

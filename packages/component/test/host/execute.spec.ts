@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import * as z from 'zod'
 import { defineComponent } from '../../src/component.ts'
 import { ForbiddenError } from '../../src/errors.ts'
-import { REFUSALS_BURST } from '../../src/host/refusal-audit.ts'
+import { CHANGES_BURST, REFUSALS_BURST } from '../../src/host/refusal-audit.ts'
 import type { RemoteCaller } from '../../src/remote-caller.ts'
 import { createTestNetwork } from '../../src/testing.ts'
 
@@ -27,6 +27,7 @@ const safe = defineComponent({
     'safe.wait': COMMAND,
     'safe.open': AUDITED,
     'safe.knock': AUDITED,
+    'safe.ring': AUDITED,
   },
   load: async () => () => ({
     handlers: {
@@ -34,6 +35,7 @@ const safe = defineComponent({
       'safe.wait': () => new Promise(() => {}),
       'safe.open': forbid,
       'safe.knock': () => ({}),
+      'safe.ring': () => ({}),
     },
   }),
 })
@@ -84,6 +86,20 @@ it('sums a flood of refusals, and writes the sum when the node ends', async () =
     await expect(node.call('safe.open', {}, { caller })).rejects.toThrow('no')
   await node.kill()
   expect(node.audit.slice(REFUSALS_BURST)).toMatchObject([{ detail: { caller: 'eve', count: 5 } }])
+})
+
+it("sums a flood of changes, and hides neither other commands nor the owner's", async () => {
+  const { node, caller } = await open()
+  for (let index = 0; index < CHANGES_BURST + 5; index++)
+    await node.call('safe.knock', { name: index }, { caller })
+  await node.call('safe.ring', { name: 'back' }, { caller })
+  await node.call('safe.knock', { name: 'front' })
+  await node.kill()
+  expect(node.audit.slice(CHANGES_BURST)).toMatchObject([
+    { event: 'command:safe-knock', detail: { name: 'front' } },
+    { event: 'command:safe-knock', detail: { caller: 'eve' }, reason: 'the last of 5' },
+    { event: 'command:safe-ring', detail: { caller: 'eve', name: 'back' } },
+  ])
 })
 
 it('audits a structured field as JSON', async () => {

@@ -7,7 +7,7 @@ import { type Executor, NODE_HANDLERS } from './handlers.ts'
 export function createDispatcher(executor: Executor): Dispatcher {
   const { parts, history, tracer } = executor
   return {
-    audit: parts.audit,
+    audit: parts.refusals.allowed,
     refusals: parts.refusals,
     command: (name) => executor.composition().command(name),
     // Only the rules of built-in commands have been reviewed.
