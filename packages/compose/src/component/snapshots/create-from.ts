@@ -9,7 +9,7 @@ import { remove } from '../handlers/lifecycle.ts'
 import { ProjectNetworks } from '../private-networks/membership.ts'
 import { createRecord } from '../project-ca.ts'
 import type { ProjectRecord } from '../store.ts'
-import { fieldsOf, parseDeployment } from './deployment.ts'
+import { fieldsOf, parseDeployment, parseDetails } from './deployment.ts'
 
 const CLEANUP_MS_MAX = 60_000
 
@@ -63,11 +63,10 @@ export async function createFrom(
   const own = vm.isIsolated && { shape: undefined }
   const rest = { id: randomUUID(), kind: 'publish', details, isRestored: true } as const
   const underway = details && !vm.isIsolated ? rest : undefined
-  await records.change(
-    record,
-    () => ({ ...fieldsOf(deployment), ...own, underway, isFilling: undefined, fillId: undefined }),
-    call,
-  )
+  const schedule = vm.isIsolated ? undefined : parseDetails(given)?.schedule
+  const fields = { ...fieldsOf(deployment), ...own, ...(schedule && { updates: { schedule } }) }
+  const filled = { underway, isFilling: undefined, fillId: undefined }
+  await records.change(record, () => ({ ...fields, ...filled }), call)
 }
 
 async function createUnfilled(
@@ -79,7 +78,7 @@ async function createUnfilled(
   if (await findVm(context, name, call))
     throw new ConflictError(`there is a project or VM ${name} already`)
   const inNamespace = namespace && ({ version: 2, namespace } as const)
-  // The network's window might install the very version that made the restore necessary.
+  // A copy stays as it was taken, and so does a project whose backup has no schedule.
   const updates = { schedule: { images: 'off', system: 'off' } } as const
   const fresh = { ...createRecord(context, name), ...inNamespace, isFilling: true, fillId, updates }
   const record = await context.records.create(fresh, call)

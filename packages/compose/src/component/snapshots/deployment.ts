@@ -10,6 +10,7 @@ import { storedSite } from '../https/schemas.ts'
 import { returnToSite } from '../https/sites.ts'
 import { ProjectNetworks } from '../private-networks/membership.ts'
 import type { ProjectRecord } from '../store.ts'
+import { schedule } from '../updates/schemas.ts'
 
 const schema = z.object({
   stage: z.enum(['deploying', 'deployed']).catch('deploying'),
@@ -25,8 +26,12 @@ const schema = z.object({
   ...LAN_COMMANDS['house.publish'].input.unwrap().pick({ ports: true, outgoing: true }).shape,
 })
 
-/** The disk has the earlier version too, so a snapshot also stores what belongs to that. */
-const detailsSchema = schema.extend({ previous: z.unknown().optional() })
+const detailsSchema = schema.extend({
+  /** The disk has the earlier version too, so a snapshot also stores what belongs to that. */
+  previous: z.unknown().optional(),
+  /** The project's own windows for updates. A restore sets them, and a rollback does not. */
+  schedule: schedule.optional().catch(undefined),
+})
 
 export type Deployment = z.output<typeof schema>
 /** The details of a project's snapshot. */
@@ -45,9 +50,11 @@ export async function detailsOf(
   record: ProjectRecord,
   options: AbortOptions,
 ): Promise<Details> {
+  const { previous, updates: { schedule: own = {} } = {} } = record
   // The disk is ahead of the record and the ports until they are published.
   const due = record.underway?.kind === 'publish' && parseDetails(record.underway.details)
-  return due || { ...(await deploymentOf(context, record, options)), previous: record.previous }
+  const details = due || { ...(await deploymentOf(context, record, options)), previous }
+  return { ...details, schedule: own }
 }
 
 /** Returns the deployment that belongs to the version to which the engine would revert now. */

@@ -1,6 +1,8 @@
 /** Tests the snapshots around changes of a project, the ways back, and clones. */
 import { NotReadyError } from '@mycelium/component'
 import { describe, expect, it } from 'vitest'
+import { contextOf } from '../../../src/component/running.ts'
+import { detailsOf } from '../../../src/component/snapshots/deployment.ts'
 import type { ProjectSource } from '../../../src/core/project-source.ts'
 import { sourceOf } from '../../engine/engine-kit.ts'
 import { deployed, name, type ProjectsKit, useSharedState } from '../projects-kit.ts'
@@ -262,7 +264,27 @@ describe('a project from a template', () => {
     expect([kit.vm?.isIsolated, stateOf(kit)]).toEqual([undefined, 'web:1#0 81'])
   })
 
-  it("takes no update from the network's window", async () => {
+  it.each([
+    [false, [expect.stringMatching(/^images daily 01:00/), expect.stringMatching(/^system daily/)]],
+    [true, []],
+  ])('keeps its windows unless it is a copy: %s', async (isIsolated, windows) => {
+    const kit = await deployed(version(1))
+    const window = { from: '01:00', to: '02:00', timeZone: 'UTC' }
+    await kit.run('project.schedule', { name, part: 'images', window })
+    await kit.run('project.schedule-all', { part: 'system', window })
+    const context = contextOf(kit.deps)
+    const deployment = await detailsOf(context, await context.records.get(name, {}), {})
+    const vm = { ...(await kit.disks.templates({}))[0]!.vm, isIsolated }
+    await kit.disks.erase(name, {})
+    await kit.disks.createFrom(
+      { vm, deployment },
+      contentOf(async () => {}),
+      {},
+    )
+    expect((await kit.view()).updates?.windows ?? []).toEqual(windows)
+  })
+
+  it("takes no update from the network's window if its backup has no schedule", async () => {
     const { kit, fill, template } = await erased(false)
     const window = { from: '03:00', to: '05:00', timeZone: 'UTC' }
     await kit.run('project.schedule-all', { part: 'images', window })
