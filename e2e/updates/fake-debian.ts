@@ -24,7 +24,7 @@ export async function useFakeDebian(folder: string): Promise<Publish> {
   process.env['PATH'] = `${tools}:${process.env['PATH']}`
   return async (version, change) => {
     await script('apt-cache', 'echo Depends: linux-image-6.12.1-cloud')
-    await script('apt-get', `echo "'uri' linux_${version}.deb 1 SHA256:00"`)
+    await script('apt-get', `echo "'file:/pool/updates/linux' linux_${version}.deb 1 SHA256:00"`)
     const packages = await findNewestComposePackages()
     const renamed = (name: string): string => join(cache, name.replace(/\w+$/, packages))
     const next = renamed(basename(system))

@@ -17,7 +17,7 @@ export {
 } from './compose/debian-program.ts'
 export { prepareComposeProgram } from './compose/compose-program.ts'
 export { prepareComposeTree } from './compose/compose-tree.ts'
-export type { ComposeGuestInit } from './compose/kept-packages.ts'
+export type { ComposeGuestInit, NewestPackagesInit } from './compose/kept-packages.ts'
 export { prepareAcmeScripts, prepareProxyArchive } from './compose/https-programs.ts'
 export { type ContainerArchiveInit, prepareContainerArchive } from './compose/sample-archives.ts'
 export { ENGINE_PORT, engineFingerprint } from './core/compose-guest.ts'

@@ -1,6 +1,7 @@
 import type { Caller, NodeContext, OptionsOf, ResultOf, StateService } from '@mycelium/component'
 import type { LAN_COMMANDS, VM_COMMANDS, VmsOfNode } from '@mycelium/vms'
 import type { SiteStore } from './https/store.ts'
+import type { SharedSlots } from './shared-slots.ts'
 import type { ProjectStore } from './store.ts'
 import type { UpdateStore } from './updates/store.ts'
 
@@ -19,9 +20,9 @@ export interface Context extends Omit<ProjectsDeps, 'call'> {
    */
   readonly failedDeploys: Map<string, string>
   /** The commands whose pasted text is being read. */
-  readonly readers: Set<object>
+  readonly readers: SharedSlots
   /** The repositories that are being fetched or deployed. */
-  readonly checkouts: Set<object>
+  readonly checkouts: SharedSlots
   readonly call: Caller<Below>
 }
 

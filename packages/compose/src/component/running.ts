@@ -6,6 +6,7 @@ import {
   NotReadyError,
   type Providing,
 } from '@mycelium/component'
+import { SHARE_LIMITS } from '../core/fair-share.ts'
 import { withProjectLock } from './project-lock.ts'
 import { checkFullNode } from './project-ca.ts'
 import { type Call, callOf, SHARED_STATE } from './call.ts'
@@ -39,6 +40,7 @@ import { PROJECT_KEY } from './secret.ts'
 import { serialPlacer } from './serial/plan.ts'
 import { SerialRelays } from './serial/relays.ts'
 import type { ProjectsConfig } from './settings.ts'
+import { SharedSlots } from './shared-slots.ts'
 import { createProjectDisks, type ProjectsOfNode } from './snapshots/project-disks.ts'
 import { ProjectStore } from './store.ts'
 import { surveyProjects } from './survey.ts'
@@ -164,8 +166,8 @@ export function contextOf(deps: ProjectsDeps): Context {
     updates: new UpdateStore(deps),
     call: callerOf(deps),
     failedDeploys: new Map(),
-    readers: new Set(),
-    checkouts: new Set(),
+    readers: new SharedSlots(SHARE_LIMITS.readers, 'reads as many Compose files'),
+    checkouts: new SharedSlots(SHARE_LIMITS.checkouts, 'deploys from as many repositories'),
   }
 }
 

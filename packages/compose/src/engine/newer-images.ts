@@ -2,7 +2,7 @@
 import { parseImageReference } from '@mycelium/images'
 import { asksForRollback, monitorMsOf } from '../core/failure-action.ts'
 import { withTag } from '../core/guest-model.ts'
-import { isExcluded } from '../core/updates/exclusion.ts'
+import { isExcluded, isMarked } from '../core/updates/exclusion.ts'
 import { ComposeFailedError } from '../errors.ts'
 import { listContainers, serviceOf } from './containers.ts'
 import type { EngineApi } from './engine-api.ts'
@@ -38,7 +38,7 @@ export interface UpdatePolicy {
 
 export const isOfHub = (name: string): boolean => parseImageReference(name).registry === 'docker.io'
 
-export async function checkImages(api: EngineApi): Promise<ImageCheck> {
+export async function checkImages(api: EngineApi, admitHub = (): void => {}): Promise<ImageCheck> {
   const { notes, images } = await prepareUpdate(api, () => {})
   const containers = await listContainers(api)
   const newer: NewerImage[] = []
@@ -48,7 +48,7 @@ export async function checkImages(api: EngineApi): Promise<ImageCheck> {
     const users = containers.filter(({ Config }) => withTag(Config.Image) === withTag(name))
     if (users.length === 0) continue
     const services = [...new Set(users.map(serviceOf))]
-    if (isOfHub(name)) hubCount++
+    if (isOfHub(name) && hubCount++ === 0) admitHub()
     try {
       const reference = await resolveTag(api, name, notes.logins)
       const id = (await findImage(api, reference))?.Id
@@ -80,6 +80,20 @@ export async function fetchNewer(
   const containers = await listContainers(api)
   const users = containers.filter(({ Config }) => withTag(Config.Image) === withTag(name))
   return users.every(({ Image }) => Image === id) ? undefined : id
+}
+
+/** Returns the services that scheduled updates include, and Watchtower's opt-in mode would not. */
+export async function unmarkedServices(api: EngineApi): Promise<string[]> {
+  const { images } = await readNotes(api)
+  const containers = await listContainers(api)
+  if (!containers.some(({ Config }) => isMarked(Config.Labels))) return []
+  const unmarked = containers.filter(
+    ({ Config: { Image, Labels } }) =>
+      !isMarked(Labels) &&
+      !isExcluded(Labels) &&
+      images.some(({ name }) => !name.includes('@') && withTag(name) === withTag(Image)),
+  )
+  return [...new Set(unmarked.map(serviceOf))].sort()
 }
 
 export async function updatePolicyOf(api: EngineApi): Promise<UpdatePolicy> {

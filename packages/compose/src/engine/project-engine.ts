@@ -22,6 +22,7 @@ import {
   type ImageCheck,
   type NewerImage,
   type UpdatePolicy,
+  unmarkedServices,
   updatePolicyOf,
   usedImageIds,
 } from './newer-images.ts'
@@ -148,7 +149,14 @@ export interface ProjectEngine {
    */
   wouldUpdate(options?: ProgressOptions & { readonly policy?: 'always' }): Promise<boolean>
   /** Asks the registries which images have another digest under their tag. It pulls nothing. */
-  checkImages(options?: EngineOptions): Promise<ImageCheck>
+  checkImages(
+    options?: EngineOptions & {
+      /** Is called before the first request to Docker Hub, and may throw to end the check. */
+      readonly admitHub?: () => void
+    },
+  ): Promise<ImageCheck>
+  /** Returns the services without a label of Watchtower, if another one has `enable=true`. */
+  unmarkedServices(options?: EngineOptions): Promise<string[]>
   /** Returns the ids of the images that the project's containers have. */
   usedImageIds(options?: EngineOptions): Promise<string[]>
   /** Pulls a newer image and returns its id, unless its services have that. No tag moves. */
@@ -233,7 +241,8 @@ export function createProjectEngine({ connect }: ProjectEngineDeps): ProjectEngi
     start: (services, options) => switchServices(api(options), 'start', services),
     update: (options) => update(api(options), progress(options), options?.replacesFailure),
     wouldUpdate: (options) => wouldUpdate(api(options), progress(options), options?.policy),
-    checkImages: (options) => checkImages(api(options)),
+    checkImages: (options) => checkImages(api(options), options?.admitHub),
+    unmarkedServices: (options) => unmarkedServices(api(options)),
     usedImageIds: (options) => usedImageIds(api(options)),
     fetchNewer: (image, options) => fetchNewer(api(options), image, progress(options)),
     useImages: (ids, options) => useImages(api(options), ids, progress(options)),

@@ -1,14 +1,19 @@
 /** A fake of the system of one guest, and of Debian's newest. Their digests are their packages. */
+import { unlessAborted } from '@mycelium/interface/system'
 import type { VmSystems } from '@mycelium/vms'
 
 type System = Awaited<ReturnType<VmSystems['read']>>
+type FindOptions = Parameters<VmSystems['findNewest']>[0]
 
 const systemOf = (packages: string): System => ({ name: 'compose', digest: packages, packages })
 
 export class FakeVmSystems implements VmSystems {
   present: System = systemOf('first')
   newest: string | Error = 'first'
+  securityFiles = ['linux_1.deb']
   lookupCount = 0
+  /** If true, a lookup ends only when it is aborted. */
+  isSilent = false
   /** Is called after each boot with another system. */
   onBoot = (): unknown => undefined
 
@@ -20,9 +25,11 @@ export class FakeVmSystems implements VmSystems {
     return this.present
   }
 
-  async findNewest(): Promise<string> {
+  async findNewest({ signal, onSecurityFiles }: FindOptions = {}): Promise<string> {
     this.lookupCount++
+    if (this.isSilent) await unlessAborted(new Promise(() => {}), signal)
     if (this.newest instanceof Error) throw this.newest
+    onSecurityFiles?.(this.securityFiles)
     return this.newest
   }
 

@@ -16,7 +16,11 @@ import { packDisk } from '../import/pack.ts'
 import { SOURCES_FOLDER, staticProgram } from '../static-programs.ts'
 import { prepareSystem, rootEntries, systemRecipe } from './compose-tree.ts'
 import { createDebianDownloads } from './debian-downloads.ts'
-import { type ComposeGuestInit, newestPackagesOf } from './kept-packages.ts'
+import {
+  type ComposeGuestInit,
+  type NewestPackagesInit,
+  newestPackagesOf,
+} from './kept-packages.ts'
 import { folderEntry } from './root-folder.ts'
 
 export interface ComposeGuest extends GuestImage {
@@ -95,10 +99,10 @@ export async function prepareComposeGuest(init: ComposeGuestInit = {}): Promise<
  * Returns the `packages` that a renewed guest would have. It downloads only Debian's lists of
  * packages. Rejects with `ERR_IMAGES_GUEST`.
  */
-export async function findNewestComposePackages(init: GuestImageInit = {}): Promise<string> {
+export async function findNewestComposePackages(init: NewestPackagesInit = {}): Promise<string> {
   await using build = await openBuildContext(init)
   await using apt = createDebianDownloads(build)
-  return await newestPackagesOf(systemRecipe(build), apt)
+  return await newestPackagesOf(systemRecipe(build), apt, init)
 }
 
 async function prepareDisks(system: string, build: BuildContext): Promise<string> {

@@ -2,6 +2,7 @@
 import { rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { messageOf } from '@mycelium/interface/errors'
+import { downloadNames, securityNames } from '../core/debian.ts'
 import { GuestImageError } from '../errors.ts'
 import {
   type AptDownload,
@@ -28,6 +29,11 @@ export interface ComposeGuestInit extends GuestImageInit {
    * @default it looks if the cached build is older than a week, and uses that one if it cannot
    */
   readonly renew?: boolean
+}
+
+export interface NewestPackagesInit extends GuestImageInit {
+  /** Gets the file names of those packages that come from Debian's security archive. */
+  readonly onSecurityFiles?: ((names: readonly string[]) => void) | undefined
 }
 
 export interface Recipe {
@@ -79,8 +85,14 @@ export async function keptPackages(
 }
 
 /** Returns the hash with which the name of a recipe's directory would end if it were built now. */
-export async function newestPackagesOf(recipe: Recipe, apt: AptDownloads): Promise<string> {
-  return hashOf(recipe, await apt.fileNames(recipe.choose))
+export async function newestPackagesOf(
+  recipe: Recipe,
+  apt: AptDownloads,
+  { onSecurityFiles }: NewestPackagesInit = {},
+): Promise<string> {
+  const uris = await apt.uris(recipe.choose)
+  onSecurityFiles?.(securityNames(uris))
+  return hashOf(recipe, downloadNames(uris))
 }
 
 function hashOf({ format }: Recipe, files: readonly string[]): string {

@@ -88,6 +88,11 @@ export function downloadNames(uris: string): string[] {
   return [...uris.matchAll(/^'[^']*' (\S+) /gm)].map(([, name = '']) => name)
 }
 
+/** Like {@link downloadNames}, for the files of the security archive, which has its own pool. */
+export function securityNames(uris: string): string[] {
+  return downloadNames((uris.match(/^'[^']*\/pool\/updates\/.*/gm) ?? []).join('\n'))
+}
+
 /**
  * The modules for a guest's network card, disk and balloon, in dependency order for the known
  * kernels. Another order only causes kernel warnings. Built-in modules have no file.

@@ -2,7 +2,7 @@ import { mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { listTree } from '@mycelium/disk'
 import type { AbortOptions } from '@mycelium/interface'
-import { downloadBytes, downloadNames, whyUnreached } from '../core/debian.ts'
+import { downloadBytes, whyUnreached } from '../core/debian.ts'
 import { GuestImageError } from '../errors.ts'
 import type { GuestCache } from './cache.ts'
 import { runTool, type ToolOptions, type ToolResult } from './tools.ts'
@@ -50,8 +50,8 @@ export interface AptDownloads extends AsyncDisposable {
    * @param what - a description for messages
    */
   download(what: string, folder: string, choose: Chooser): Promise<AptDownload>
-  /** Returns the names of the files of the first set, without downloading them. */
-  fileNames(choose: Chooser): Promise<readonly string[]>
+  /** Returns the output of `--print-uris` for the first set, without downloading it. */
+  uris(choose: Chooser): Promise<string>
 }
 
 const CHECK_SERVER = 'check that apt reaches its server: sudo apt-get update'
@@ -130,10 +130,10 @@ class Apt implements AptDownloads {
     this.#init = init
   }
 
-  async fileNames(choose: Chooser): Promise<readonly string[]> {
+  async uris(choose: Chooser): Promise<string> {
     await this.#check()
     const [names] = await choose(this.#queries)
-    return names === undefined ? [] : downloadNames(await this.#uris(names))
+    return names === undefined ? '' : await this.#uris(names)
   }
 
   async download(what: string, folder: string, choose: Chooser): Promise<AptDownload> {

@@ -80,6 +80,17 @@ it('renews a build after a week, and downloads only packages that have changed',
   expect(await prepared()).toBe('2')
 })
 
+it.each([
+  ['debian/pool/main', []],
+  ['debian-security/pool/updates/main', ['linux_2.deb']],
+])('tells whether a file in %s is of the security archive', async (pool, expected) => {
+  await writeFile(at('tools/apt-cache'), '#!/bin/sh\necho Depends: linux-image-6.12.1-cloud\n')
+  await writeFile(at('tools/apt-get'), `#!/bin/sh\necho "'file:/${pool}/l' linux_2.deb 1 SHA256:0"`)
+  const onSecurityFiles = vi.fn()
+  await findNewestComposePackages({ ...init(), onSecurityFiles })
+  expect(onSecurityFiles).toHaveBeenCalledExactlyOnceWith(expected)
+})
+
 it('names the newest packages of the system as its build would, from the lists alone', async () => {
   await writeFile(at('tools/apt-cache'), '#!/bin/sh\necho Depends: linux-image-6.12.1-cloud\n')
   await writeFile(at('version'), '1')
@@ -124,7 +135,7 @@ it('gives up on a server that accepts the connection and stays silent', async ()
   const list = `deb http://127.0.0.1:${(server.address() as AddressInfo).port}/ trixie main\n`
   const impatient = { patienceMs: 300, sources: async () => list }
   await using apt = createAptDownloads(await openGuestCache(at('cache')), 'amd64', impatient)
-  await expect(apt.fileNames(() => [['a']])).rejects.toThrow('no answer within 0.3 s')
+  await expect(apt.uris(() => [['a']])).rejects.toThrow('no answer within 0.3 s')
 })
 
 it('says that Compose needs apt', async () => {

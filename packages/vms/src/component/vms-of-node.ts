@@ -46,7 +46,12 @@ export interface VmSystems {
   /** Returns a guest's system. Rejects with `ERR_NODE_USAGE` if there is no such guest. */
   read(name: string, options: AbortOptions): Promise<ImageRef>
   /** Returns the `packages` of the newest system. It downloads only Debian's lists. */
-  findNewest(options: AbortOptions): Promise<string>
+  findNewest(
+    options: AbortOptions & {
+      /** Gets the file names of those packages that come from Debian's security archive. */
+      readonly onSecurityFiles?: (names: readonly string[]) => void
+    },
+  ): Promise<string>
   /** Builds the newest system, unless this node has it. */
   buildNewest(options: AbortOptions): Promise<ImageRef>
   /** Reboots a guest with a system that some node has, unless it has that one already. */

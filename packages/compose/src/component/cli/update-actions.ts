@@ -3,6 +3,7 @@ import { EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
 import type { CommandContext } from '@mycelium/component/cli'
 import { parseTimeWindow } from '@mycelium/component/core'
 import type { Part, UpdateWindow } from '../../core/updates/schedule.ts'
+import { newerSystemText } from '../../core/updates/security.ts'
 import { callProject, type ProjectCallInit } from '../client.ts'
 
 export interface UpdateOptions {
@@ -34,10 +35,10 @@ export async function check(
   context: CommandContext,
 ): Promise<number> {
   const result = await callProject('project.check-updates', { name, only }, init)
-  const { images, system, failures } = result
+  const { images, system, isSecurity, failures } = result
   const lines = [
     ...(images.length > 0 ? [`There are newer images of ${images.join(', ')}.`] : []),
-    ...(system ? ['Debian has security updates or other fixes for its system.'] : []),
+    ...(system ? [`${newerSystemText(isSecurity)}.`] : []),
     ...failures.map((failure) => `Not checked: ${failure}`),
   ]
   context.result('mycelium.project.check-updates/1', result, () =>
@@ -69,6 +70,12 @@ export async function schedule(
     result.window === undefined
       ? `${subject} updated only by hand.`
       : `${subject} updated in the window ${result.window}${cost}.`,
+    ...(result.unmarked ?? []).map(
+      ({ project, services }) =>
+        `In ${project}, that includes ${services.join(', ')}, although only other services have ` +
+        "Watchtower's label enable=true. To exclude a service, give it the label " +
+        'com.centurylinklabs.watchtower.enable=false.',
+    ),
   ])
   return EXIT_OK
 }

@@ -117,7 +117,8 @@ async function followOnce(
     if (cause === undefined) await beginGuarded(context, name, candidate, own)
     else await refuseCandidate(context, name, candidate, cause, own)
   }
-  await withTurn(context, call, (own) => withProjectLock(context, name, own, begin, 'fail'))
+  const locked = (own: Call) => withProjectLock(context, name, own, begin, 'fail')
+  await withTurn(context, record, call, locked)
   return undefined
 }
 

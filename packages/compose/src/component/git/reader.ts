@@ -15,8 +15,6 @@ import type { GitRequest, GitResponse } from './reader-process.ts'
 import { findServer, Relay } from './relay.ts'
 import { type FetchLimits, gitSandboxFor } from './sandbox.ts'
 
-/** The most checkouts of a node at a time. Each stays in memory until its deploy has ended. */
-export const CHECKOUTS_MAX = 2
 const LIMITS: FetchLimits = { mebibytes: 256, fileCount: FILES_MAX, timeoutMs: 300_000 }
 /** A server that stalls must not hold up the checks of other projects for long. */
 const RESOLVE_LIMITS: FetchLimits = { ...LIMITS, timeoutMs: 60_000 }
@@ -53,7 +51,7 @@ export async function checkOut(
   if (address.protocol === 'ssh' && wanted.credential === undefined)
     throw new UsageError('SSH needs a deploy key. To do: give --git-key FILE')
   await using ends = new AsyncDisposableStack()
-  ends.defer(takePlace(context))
+  ends.use(context.checkouts.take(call))
   call.waitFor(`${address.host} to send the repository`)
   const ip = await findServer(context, { host: address.host, namespace }, call)
   const { signal, onProgress } = call
@@ -74,18 +72,6 @@ export async function checkOut(
   const kept = ends.move()
   const project = 'source' in response && { project: { ...response, open: contentsOf(reader) } }
   return { ...response, ...project, [Symbol.asyncDispose]: () => kept.disposeAsync() }
-}
-
-/** Returns the function that gives the place back. */
-function takePlace({ checkouts }: Context): () => void {
-  if (checkouts.size >= CHECKOUTS_MAX) {
-    throw new NotReadyError(`this node deploys from ${CHECKOUTS_MAX} repositories already`, {
-      fix: 'try again',
-    })
-  }
-  const place = {}
-  checkouts.add(place)
-  return () => void checkouts.delete(place)
 }
 
 /** The child process, and the channel to it. */

@@ -9,8 +9,6 @@ import type { Context } from '../context.ts'
 import type { ReadRequest, ReadResponse } from './reader-process.ts'
 import { sandboxFor } from './sandbox.ts'
 
-/** The most readers of a node at a time. Each may take its heap, and 512 MiB for Compose. */
-export const READERS_MAX = 2
 const HEAP_MEBIBYTES_MAX = 256
 /** How long a reader may run. It needs about a second on an idle machine. */
 export const READ_MS_MAX = 60_000
@@ -26,13 +24,8 @@ export async function readText(
   request: Omit<ReadRequest, 'command'>,
   call: Call,
 ): Promise<ReadProject> {
-  if (readers.size >= READERS_MAX) {
-    throw new NotReadyError(`this node reads ${READERS_MAX} Compose files already`, {
-      fix: 'try again',
-    })
-  }
-  readers.add(call)
-  const response = await runReader(request, call).finally(() => readers.delete(call))
+  using _slot = readers.take(call)
+  const response = await runReader(request, call)
   if ('refusal' in response) throw new UsageError(response.refusal)
   const { source, findings, contents } = response
   return {

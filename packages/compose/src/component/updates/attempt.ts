@@ -4,8 +4,8 @@ import { messageOf } from '@mycelium/interface/errors'
 import { within } from '@mycelium/interface/system'
 import type { Candidate } from '../../core/updates/guarded-change.ts'
 import { complaintOf } from '../../core/updates/judgement.ts'
-import { obstacleTo } from '../../core/updates/outcomes.ts'
-import { mayAskHub, type Part, windowOf } from '../../core/updates/schedule.ts'
+import { NOT_RUNNING, obstacleTo } from '../../core/updates/outcomes.ts'
+import { type Part, windowOf } from '../../core/updates/schedule.ts'
 import { isOfHub, type NewerImage } from '../../engine/newer-images.ts'
 import type { Call } from '../call.ts'
 import type { Context } from '../context.ts'
@@ -32,6 +32,8 @@ export interface DueAttempt {
   readonly record: ProjectRecord
   readonly part: Part
   readonly closesAt: number
+  /** Aborts when the downloads have to make way for another project. */
+  readonly preempted: AbortSignal
 }
 
 /** Rejects only if it cannot store how far it has got. */
@@ -40,6 +42,7 @@ export async function attemptUpdate(context: Context, due: DueAttempt, call: Cal
   const at = context.clock.unixMs()
   const obstacle = await tryToBegin(context, due, call).catch((error: unknown) => {
     if (call.signal.aborted || isOutage(error)) throw error
+    if (due.preempted.aborted) return 'its download had to make way for another update'
     if (codeOf(error) === 'ERR_LEASE_HELD') return 'a command was changing it'
     // The errors of the engine may quote the Compose file.
     if (!codeOf(error)?.startsWith('ERR_COMPOSE_')) return messageOf(error)
@@ -58,18 +61,16 @@ export async function attemptUpdate(context: Context, due: DueAttempt, call: Cal
 /** Resolves with the obstacle, if there is one. */
 async function tryToBegin(
   context: Context,
-  { record, part, closesAt }: DueAttempt,
+  { record, part, closesAt, preempted }: DueAttempt,
   call: Call,
 ): Promise<string | undefined> {
   const { name } = record
-  const { hubRequests } = await context.updates.read(call)
-  if (part === 'images' && !mayAskHub('update', hubRequests, context.clock.unixMs()))
-    return "the network has used its share of Docker Hub's limit"
   const obstacle = await obstacleOf(context, record, call)
   if (obstacle !== undefined) return obstacle
   // The downloads hold no lock, so that no command has to wait for them.
-  const found = await within(FETCH_MS_MAX, call.signal, (signal) =>
-    (part === 'images' ? fetchImages : fetchSystem)(context, record, { ...call, signal }),
+  const fetch = part === 'images' ? fetchImages : fetchSystem
+  const found = await within(FETCH_MS_MAX, AbortSignal.any([call.signal, preempted]), (signal) =>
+    fetch(context, record, { ...call, signal }),
   )
   if (found === undefined) return undefined
   const begin = async (own: Call): Promise<string | undefined> => {
@@ -96,7 +97,7 @@ export async function obstacleOf(
   const obstacle = obstacleTo(record, [], context.clock.unixMs())
   if (obstacle !== undefined) return obstacle
   const vm = await findGuest(context, record, call)
-  if (vm?.state !== 'running') return 'its guest does not run'
+  if (vm?.state !== 'running') return NOT_RUNNING
   if (vm.isIsolated) return 'it is a copy without a route out'
   return complaintOf(await observe(context, record, call))
 }
@@ -105,7 +106,8 @@ export async function obstacleOf(
 type Fetched = Promise<Candidate | undefined>
 
 async function fetchImages(context: Context, record: ProjectRecord, call: Call): Fetched {
-  const check = (own: Call) => checkImages(context, record, own)
+  const payer = record.namespace
+  const check = (own: Call) => checkImages(context, { record, payer }, own)
   const found = await withProjectLock(context, record.name, call, check, 'fail')
   const { rejected = [] } = record.updates ?? {}
   const newer: NewerImage[] = []
@@ -114,7 +116,7 @@ async function fetchImages(context: Context, record: ProjectRecord, call: Call):
       newer.push(image)
       continue
     }
-    await countHubRequests(context, Number(isOfHub(image.name)), call)
+    await countHubRequests(context, { payer, count: Number(isOfHub(image.name)) }, call)
     const id = await withEngineRetries(context, record, call, (engine, own) =>
       engine.fetchNewer(image, own),
     )

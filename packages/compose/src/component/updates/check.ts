@@ -1,7 +1,10 @@
 /** Asks for newer images and a newer system, and stores the answers. */
+import { ConflictError } from '@mycelium/component'
 import { messageOf } from '@mycelium/interface/errors'
 import { within } from '@mycelium/interface/system'
-import { countedRequests } from '../../core/updates/schedule.ts'
+import type { Payer } from '../../core/fair-share.ts'
+import { countedRequests, hubObstacleOf } from '../../core/updates/schedule.ts'
+import { watchAfter } from '../../core/updates/security.ts'
 import type { ImageCheck, NewerImage } from '../../engine/newer-images.ts'
 import type { Call } from '../call.ts'
 import type { Context } from '../context.ts'
@@ -13,19 +16,35 @@ import { changeUpdates } from './store.ts'
 /** How long registries, or Debian's servers, have to answer. */
 const CHECK_MS_MAX = 600_000
 
-/** It needs the project's lock, because it writes the engine's settings for registries. */
+interface WantedCheck {
+  readonly record: ProjectRecord
+  /** Who is charged for the requests to Docker Hub. */
+  readonly payer: Payer
+  /** True if it goes ahead although the payer's share is used up. */
+  readonly isUnlimited?: boolean
+}
+
+/**
+ * It needs the project's lock, because it writes the engine's settings for registries. Rejects
+ * with `ERR_NODE_CONFLICT` if it would have to ask Docker Hub, and the payer's share is used up.
+ */
 export async function checkImages(
   context: Context,
-  record: ProjectRecord,
+  { record, payer, isUnlimited = false }: WantedCheck,
   call: Call,
 ): Promise<ImageCheck> {
+  const { hubRequests } = await context.updates.read(call)
+  const admitHub = (): void => {
+    const obstacle = hubObstacleOf({ payer }, hubRequests, context.clock.unixMs())
+    if (obstacle !== undefined && !isUnlimited) throw new ConflictError(obstacle)
+  }
   const found = await within(CHECK_MS_MAX, call.signal, (signal) =>
     withReadyEngine(context, record, { ...call, signal }, (engine) => {
       call.waitFor(`the registries of ${record.name}`)
-      return engine.checkImages({ signal })
+      return engine.checkImages({ signal, admitHub })
     }),
   )
-  await countHubRequests(context, found.hubCount, call)
+  await countHubRequests(context, { payer, count: found.hubCount }, call)
   const at = context.clock.unixMs()
   const noted = (now: ProjectUpdates) => ({ check: { at, ...summaryOf(found, now) } })
   await changeUpdates(context.records, record, noted, call)
@@ -49,13 +68,15 @@ export function summaryOf(
 
 export async function countHubRequests(
   { updates, clock }: Context,
-  count: number,
+  charge: { readonly payer: Payer; readonly count: number },
   call: Call,
 ): Promise<void> {
-  if (count === 0) return
+  if (charge.count === 0) return
   const at = clock.unixMs()
   await updates.change(
-    ({ hubRequests }) => ({ hubRequests: [...countedRequests(hubRequests, at), { at, count }] }),
+    ({ hubRequests }) => ({
+      hubRequests: [...countedRequests(hubRequests, at), { at, ...charge }],
+    }),
     call,
   )
 }
@@ -65,10 +86,15 @@ export async function checkSystem({ updates, vmSystems, clock }: Context, call: 
   const at = clock.unixMs()
   call.waitFor("Debian's lists of packages")
   try {
+    let files: readonly string[] = []
     const packages = await within(CHECK_MS_MAX, call.signal, (signal) =>
-      vmSystems.findNewest({ signal }),
+      vmSystems.findNewest({ signal, onSecurityFiles: (names) => void (files = names) }),
     )
-    await updates.change(() => ({ systemCheck: { at }, newestSystem: { packages, at } }), call)
+    const found = { systemCheck: { at }, newestSystem: { packages, at } }
+    await updates.change(
+      (now) => ({ ...found, security: watchAfter(now.security, files, at) }),
+      call,
+    )
     return packages
   } catch (error) {
     await updates.change(() => ({ systemCheck: { at, failure: messageOf(error) } }), call)

@@ -7,8 +7,14 @@ import { wantedWindow } from './schemas.ts'
 
 const name = VM_COMMANDS['vm.show'].input.shape.name
 const part = z.lazy(() => z.enum(UPDATED_PARTS))
-/** The window that applies now, in words. It is absent if there is none. */
-const scheduled = z.lazy(() => z.object({ window: z.string().optional() }))
+const scheduled = z.lazy(() =>
+  z.object({
+    /** The window that applies now, in words. It is absent if there is none. */
+    window: z.string().optional(),
+    /** The services that it updates too, although only others have Watchtower's `enable=true`. */
+    unmarked: z.array(z.object({ project: z.string(), services: z.array(z.string()) })).optional(),
+  }),
+)
 const AUDITED = { where: 'daemon', isStreamed: true, isAudited: true } as const
 
 export const UPDATE_COMMANDS = {
@@ -24,6 +30,8 @@ export const UPDATE_COMMANDS = {
         /** The services that have a newer image. */
         images: z.array(z.string()),
         system: z.boolean(),
+        /** Whether the newer system has a security update. It is absent if that is not known. */
+        isSecurity: z.boolean().optional(),
         /** Why a registry, or Debian, has not answered. */
         failures: z.array(z.string()),
       }),

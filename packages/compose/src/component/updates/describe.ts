@@ -2,8 +2,15 @@
 import type { Finding } from '@mycelium/component'
 import { STEPS } from '../../constants.ts'
 import type { GuardedChange } from '../../core/updates/guarded-change.ts'
-import { isHalted } from '../../core/updates/outcomes.ts'
-import { type Part, UPDATED_PARTS, windowOf, windowText } from '../../core/updates/schedule.ts'
+import { isHalted, NOT_RUNNING } from '../../core/updates/outcomes.ts'
+import {
+  type Part,
+  UPDATED_PARTS,
+  wasWindowMissed,
+  windowOf,
+  windowText,
+} from '../../core/updates/schedule.ts'
+import { hasSecurityUpdate, newerSystemText } from '../../core/updates/security.ts'
 import type { ProjectView } from '../commands.ts'
 import type { Context } from '../context.ts'
 import type { ProjectRecord } from '../store.ts'
@@ -45,7 +52,7 @@ export function describeUpdates(
     ),
     ...scheduled.flatMap((part) => {
       const { obstacle } = attempts?.[part] ?? {}
-      return obstacle === undefined
+      return obstacle === undefined || missedParts(context, record, network).includes(part)
         ? []
         : `Its last window for the ${part} was not used: ${obstacle}`
     }),
@@ -80,7 +87,38 @@ export function updateFindings(
   record: ProjectRecord,
   network: NetworkUpdates,
 ): Finding[] {
-  return [...failureFindings(context, record), ...newerFindings(context, record, network)]
+  return [
+    ...failureFindings(context, record),
+    ...missedFindings(context, record, network),
+    ...newerFindings(context, record, network),
+  ]
+}
+
+function missedParts(
+  { clock }: Context,
+  { stage, ending, updates: { schedule: own, attempts } = {} }: ProjectRecord,
+  network: NetworkUpdates,
+): Part[] {
+  if (stage !== 'deployed') return []
+  const times = { changedAt: ending?.at ?? 0, now: clock.unixMs() }
+  return UPDATED_PARTS.filter((part) => {
+    const [window, last] = [windowOf(part, { own, network: network.schedule }), attempts?.[part]]
+    return window && last?.obstacle !== NOT_RUNNING && wasWindowMissed(window, last, times)
+  })
+}
+
+function missedFindings(
+  context: Context,
+  record: ProjectRecord,
+  network: NetworkUpdates,
+): Finding[] {
+  const causes = missedParts(context, record, network).map((part) => {
+    const { obstacle = 'other updates took its time, or no node was ready' } =
+      record.updates?.attempts?.[part] ?? {}
+    return `for its ${part} (${obstacle})`
+  })
+  if (causes.length === 0) return []
+  return [FINDINGS['update-window-unused']({ project: record.name, what: causes.join(' and ') })]
 }
 
 function failureFindings({ clock }: Context, { name, updates }: ProjectRecord): Finding[] {
@@ -112,7 +150,7 @@ function newerFindings(
   const texts = {
     images: `there are newer images of ${listed(images.map((one) => one + remarkOn(one)))}`,
     system:
-      'Debian has security updates or other fixes for its system' +
+      newerSystemText(isSecurityUpdate(context, name, network)) +
       (hasSystemFailed ? ' (which have failed)' : ''),
   }
   const manual = newer.filter(({ part, isLeft }) => isLeft || !windowIn(record, network, part))
@@ -133,6 +171,16 @@ function newerOf(
   const differs = packages === undefined ? isOld : packages !== newest?.packages
   const system = newest !== undefined && differs && checkedAt < newest.at
   return { images: [...(recent(context, updates?.check)?.newer ?? [])], system }
+}
+
+/** Returns whether a project's newer system has a security update, if that is known. */
+export function isSecurityUpdate(
+  { vmSystems }: Context,
+  name: string,
+  { security, newestSystem }: NetworkUpdates,
+): boolean | undefined {
+  const { checkedAt = 0 } = vmSystems.peek(name) ?? {}
+  return hasSecurityUpdate(security, { checkedAt, foundAt: newestSystem?.at ?? 0 })
 }
 
 function recent<Answer extends { readonly at: number }>(

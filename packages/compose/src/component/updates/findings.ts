@@ -9,6 +9,14 @@ export const FINDINGS = defineFindings({
     message: 'the project {project} can be updated: {what}',
     fix: '{fix}',
   },
+  /** A window has closed without an update being possible. It shows until the next one opens. */
+  'update-window-unused': {
+    scope: 'network',
+    severity: 'advice',
+    subject: 'project',
+    message: 'the last window of the project {project} was not used {what}',
+    fix: 'mycelium update {project}',
+  },
   /** A scheduled update has failed. It shows for two days, or until the project's next change. */
   'update-failed': {
     scope: 'network',

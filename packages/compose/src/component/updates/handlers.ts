@@ -1,14 +1,21 @@
 /** Handles the commands that check for updates and schedule them. */
 import { UsageError, withRemedy } from '@mycelium/component'
 import { splitRemedy, windowComplaint } from '@mycelium/component/core'
+import { within } from '@mycelium/interface/system'
+import { payerOfCommand } from '../../core/fair-share.ts'
 import { type Schedule, windowOf, windowText } from '../../core/updates/schedule.ts'
 import type { Call } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
+import { withEngine } from '../engine-access.ts'
 import { withProjectLock } from '../project-lock.ts'
+import type { ProjectRecord } from '../store.ts'
 import { checkImages, checkSystem } from './check.ts'
-import { briefCauseOf, describeUpdates } from './describe.ts'
+import { briefCauseOf, describeUpdates, isSecurityUpdate } from './describe.ts'
 import { changeUpdates } from './store.ts'
+
+/** How long setting a window waits for the labels of a project's services. */
+const LABELS_MS_MAX = 10_000
 
 export async function checkUpdates(
   context: Context,
@@ -17,7 +24,9 @@ export async function checkUpdates(
 ): Promise<Result<'project.check-updates'>> {
   const { records, updates } = context
   const record = await records.get(name, call)
-  const check = (own: Call) => checkImages(context, record, own)
+  const payer = payerOfCommand(call.actor)
+  const wanted = { record, payer, isUnlimited: payer === undefined }
+  const check = (own: Call) => checkImages(context, wanted, own)
   const found = only === 'system' ? undefined : await withProjectLock(context, name, call, check)
   const failures = found?.failures.map(({ message }) => message) ?? []
   if (only !== 'images') {
@@ -27,10 +36,13 @@ export async function checkUpdates(
       failures.push(`its system: ${briefCauseOf(cause)}${remedy ? `. To do: ${remedy}` : ''}`)
     })
   }
-  const known = describeUpdates(context, record, await updates.read(call)).updates
+  const network = await updates.read(call)
+  const system = only !== 'images' && describeUpdates(context, record, network).updates?.system
+  const isSecurity = system ? isSecurityUpdate(context, name, network) : undefined
   return {
     images: [...new Set(found?.newer.flatMap(({ services }) => services))],
-    system: only !== 'images' && known?.system === true,
+    system: system === true,
+    ...(isSecurity !== undefined && { isSecurity }),
     failures,
   }
 }
@@ -50,7 +62,9 @@ export async function schedule(
   )
   const { schedule: network } = await updates.read(call)
   const applying = windowOf(part, { own: record.updates?.schedule, network })
-  return applying ? { window: windowText(applying) } : {}
+  if (applying === undefined) return {}
+  const unmarked = part === 'images' && (await unmarkedOf(context, [record], call))
+  return { window: windowText(applying), ...unmarked }
 }
 
 export async function scheduleAll(
@@ -60,7 +74,29 @@ export async function scheduleAll(
 ): Promise<Result<'project.schedule-all'>> {
   const choice = choiceOf(context, window)
   await context.updates.change((now) => ({ schedule: { ...now.schedule, [part]: choice } }), call)
-  return choice === 'off' ? {} : { window: windowText(choice) }
+  if (choice === 'off') return {}
+  const following = (await context.records.list(call)).filter(
+    ({ updates }) => updates?.schedule?.images === undefined,
+  )
+  const unmarked = part === 'images' && (await unmarkedOf(context, following, call))
+  return { window: windowText(choice), ...unmarked }
+}
+
+/** Asks the engines that answer which services Watchtower's opt-in mode would have left alone. */
+async function unmarkedOf(
+  context: Context,
+  records: readonly ProjectRecord[],
+  call: Call,
+): Promise<Pick<Result<'project.schedule'>, 'unmarked'>> {
+  const ask = async (record: ProjectRecord) => {
+    const services = await within(LABELS_MS_MAX, call.signal, (signal) =>
+      withEngine(context, record, (engine) => engine.unmarkedServices({ signal })),
+    ).catch(() => [])
+    return services.length > 0 ? [{ project: record.name, services }] : []
+  }
+  const deployed = records.filter(({ stage }) => stage === 'deployed')
+  const unmarked = (await Promise.all(deployed.map(ask))).flat()
+  return unmarked.length > 0 ? { unmarked } : {}
 }
 
 function choiceOf(

@@ -1,13 +1,14 @@
 /** The background loop that checks for newer versions, and begins scheduled updates. */
 import { acquireLock, codeOf, ReconcileLoop } from '@mycelium/component'
 import { openSpanOf } from '@mycelium/component/core'
-import { within } from '@mycelium/interface/system'
+import { pause, within } from '@mycelium/interface/system'
+import type { Payer } from '../../core/fair-share.ts'
 import { stateBy } from '../../core/project-health.ts'
 import { isHalted } from '../../core/updates/outcomes.ts'
 import {
+  hubObstacleOf,
   isAttemptDue,
   isCheckDue,
-  mayAskHub,
   UPDATED_PARTS,
   windowOf,
 } from '../../core/updates/schedule.ts'
@@ -17,10 +18,10 @@ import { findGuest } from '../guest.ts'
 import { offeredHealth, offeredUnanswered } from '../health-offers.ts'
 import { withProjectLock } from '../project-lock.ts'
 import type { ProjectRecord } from '../store.ts'
-import { attemptUpdate } from './attempt.ts'
+import { attemptUpdate, type DueAttempt } from './attempt.ts'
 import { checkImages, checkSystem } from './check.ts'
 import { changeUpdates, type NetworkUpdates } from './store.ts'
-import { isTurnTaken, TURN_LEASE } from './turn.ts'
+import { isTurnTaken, turnLeaseOf } from './turn.ts'
 
 /** Windows begin at whole minutes. A pass with nothing to do reads only cached records. */
 const INTERVAL_MS = 60_000
@@ -30,7 +31,16 @@ const HALTED_MS_MIN = 600_000
 const CHECK_MS_MAX = 90_000
 const UPDATE_JOB = { kind: 'upkeep', name: 'a scheduled update' } as const
 
-type Job = (call: Call) => Promise<unknown>
+interface Job {
+  readonly run: (call: Call) => Promise<unknown>
+  /** The update that it attempts, if it is no check or repair. */
+  readonly due?: Due
+}
+
+type Due = Omit<DueAttempt, 'preempted'>
+
+const isOfOwner = ({ record }: Due): boolean => record.namespace === undefined
+const leaseOf = ({ due }: Job): string => turnLeaseOf(due?.record.namespace)
 
 export class UpdateReconciler {
   readonly loop: ReconcileLoop
@@ -58,18 +68,15 @@ export class UpdateReconciler {
   async #pass(): Promise<void> {
     const context = this.#context
     const { records, updates, clock, heavyWork } = context
-    if (this.#nextJob(records.all, updates.cached) === undefined) return
+    const signal = this.#stopped
+    const expected = this.#nextJob(records.all, updates.cached)
+    if (expected === undefined) return
     // The window may close meanwhile, so the job is chosen afterwards.
-    const isAttempt = dueAttempts(this.#own(records.all), updates.cached, clock.unixMs()).length > 0
-    using _turn = isAttempt
-      ? await heavyWork?.turn(UPDATE_JOB, { signal: this.#stopped })
-      : undefined
-    await using lock = await acquireLock(context, TURN_LEASE, {
-      wait: false,
-      signal: this.#stopped,
-    })
+    using _turn = expected.due && (await heavyWork?.turn(UPDATE_JOB, { signal }))
+    await using lock = await acquireLock(context, leaseOf(expected), { wait: false, signal })
     using call = localCall(lock.signal, clock)
-    await this.#nextJob(await records.list(call), await updates.read(call))?.(call)
+    const job = this.#nextJob(await records.list(call), await updates.read(call))
+    if (job && leaseOf(job) === leaseOf(expected)) await job.run(call)
   }
 
   #own(all: readonly ProjectRecord[]): ProjectRecord[] {
@@ -83,18 +90,48 @@ export class UpdateReconciler {
     const now = clock.unixMs()
     const own = this.#own(all)
     const repaired = own.find((record) => this.#isRepaired(record, now))
-    if (repaired) return (call) => this.#resume(repaired, call)
-    if (isTurnTaken(all, now)) return undefined
-    const [due] = dueAttempts(own, network, now)
-    if (due) return (call) => attemptUpdate(context, due, call)
-    if (!this.#makesChecks || own.length === 0) return undefined
+    if (repaired) return { run: (call) => this.#resume(repaired, call) }
+    const due = this.#nextAttempt(all, network)
+    if (due) return { due, run: (call) => this.#attempt(due, call) }
+    const idle = own.filter(({ namespace }) => !isTurnTaken(all, namespace, now))
+    if (!this.#makesChecks || idle.length === 0) return undefined
     const isDue = (at: number | undefined) => isCheckDue(at, now, clock.now() - this.#startedAt)
-    if (isDue(network.systemCheck?.at)) return (call) => checkSystem(context, call)
-    const mayCheck = mayAskHub('check', network.hubRequests, now)
-    const [unchecked] = own
-      .filter(({ updates }) => mayCheck && isDue(updates?.check?.at))
+    if (isDue(network.systemCheck?.at)) return { run: (call) => checkSystem(context, call) }
+    const mayCheck = (payer: Payer): boolean =>
+      hubObstacleOf({ payer, isDaily: true }, network.hubRequests, now) === undefined
+    const [unchecked] = idle
+      .filter(({ updates, namespace }) => isDue(updates?.check?.at) && mayCheck(namespace))
       .sort((one, other) => (one.updates?.check?.at ?? 0) - (other.updates?.check?.at ?? 0))
-    return unchecked && ((call) => this.#check(unchecked, call))
+    return unchecked && { run: (call) => this.#check(unchecked, call) }
+  }
+
+  #nextAttempt(all: readonly ProjectRecord[], network: NetworkUpdates): Due | undefined {
+    const now = this.#context.clock.unixMs()
+    const ready = dueAttempts(this.#own(all), network, now).filter(
+      ({ record }) => !isTurnTaken(all, record.namespace, now),
+    )
+    return ready.find(isOfOwner) ?? ready[0]
+  }
+
+  /** A node downloads for one project at a time, so a namespace makes way for the owner. */
+  async #attempt(due: Due, call: Call): Promise<void> {
+    const context = this.#context
+    const { records, updates, clock } = context
+    const ended = new AbortController()
+    const watch = async (): Promise<void> => {
+      while (!ended.signal.aborted) {
+        await pause(INTERVAL_MS, ended.signal, clock)
+        const next = this.#nextAttempt(records.all, updates.cached)
+        if (next && isOfOwner(next)) ended.abort()
+      }
+    }
+    const watching = isOfOwner(due) ? undefined : watch()
+    try {
+      await attemptUpdate(context, { ...due, preempted: ended.signal }, call)
+    } finally {
+      ended.abort()
+      await watching
+    }
   }
 
   /** A project that cannot be checked keeps its last answer, and has its next turn in a day. */
@@ -102,8 +139,9 @@ export class UpdateReconciler {
     const context = this.#context
     const { records, clock, logger } = context
     const vm = await findGuest(context, record, call)
+    const wanted = { record, payer: record.namespace }
     const check = (own: Call) =>
-      within(CHECK_MS_MAX, own.signal, (signal) => checkImages(context, record, { ...own, signal }))
+      within(CHECK_MS_MAX, own.signal, (signal) => checkImages(context, wanted, { ...own, signal }))
     try {
       if (vm?.state === 'running' && !vm.isIsolated)
         return void (await withProjectLock(context, record.name, call, check, 'fail'))

@@ -13,7 +13,16 @@ const schema = z.looseObject({
   systemCheck: z.object({ at: z.number(), failure: z.string().optional() }).optional(),
   /** The `packages` of the newest system, and when that was found. */
   newestSystem: z.object({ packages: z.string(), at: z.number() }).optional(),
-  hubRequests: z.array(z.object({ at: z.number(), count: z.int() })).optional(),
+  /** A `SecurityWatch`. */
+  security: z
+    .object({
+      ...{ since: z.number(), at: z.number(), changedAt: z.number().optional() },
+      files: z.array(z.string()).readonly(),
+    })
+    .optional(),
+  hubRequests: z
+    .array(z.object({ at: z.number(), count: z.int(), payer: z.string().optional() }))
+    .optional(),
 })
 
 export type NetworkUpdates = z.output<typeof schema>

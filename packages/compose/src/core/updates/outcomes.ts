@@ -9,6 +9,9 @@ const RETRY_MS = 6 * 3_600_000
 /** The history cuts a message at 400 characters, and must still say which version runs. */
 const CAUSE_CHARS_MAX = 100
 
+/** The obstacle to the update of a stopped project. */
+export const NOT_RUNNING = 'its guest does not run'
+
 export interface LastChange {
   readonly id: string
   readonly kind: string

@@ -1,15 +1,12 @@
 /** Decides when projects are checked for newer versions, and when they are updated. */
+import { lastDueAt, openSpanOf } from '@mycelium/component/core'
 import type { UnixMs } from '@mycelium/interface'
+import { type Payer, SHARE_LIMITS, shortageOf } from '../fair-share.ts'
 
 const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
 /** How long a node runs before it makes a first check. What was just deployed is mostly current. */
 export const FIRST_CHECK_MS: number = 6 * HOUR_MS
-/**
- * Docker Hub allows 100 anonymous pulls in six hours for each address. The engine's lookup of a
- * digest fetches the manifest, and so counts as one. The rest is left to the owner.
- */
-export const HUB_REQUESTS_MAX = 40
 const HUB_PERIOD_MS = 6 * HOUR_MS
 
 /** In the order of `Date.getDay`. */
@@ -43,6 +40,7 @@ export interface Attempt {
 export interface HubRequests {
   readonly at: UnixMs
   readonly count: number
+  readonly payer?: Payer
 }
 
 export function windowOf(
@@ -59,11 +57,33 @@ export function windowText({ from, to, timeZone, day }: UpdateWindow): string {
 
 /** True if a window that has opened at `opensAt` is of its day, and still wants an attempt. */
 export function isAttemptDue(
-  { day, timeZone, since }: UpdateWindow,
+  window: UpdateWindow,
   last: Attempt | undefined,
   { opensAt, now }: Record<'opensAt' | 'now', UnixMs>,
 ): boolean {
-  if (last && last.at >= since && now < last.until && !isAhead(last.at, now)) return false
+  if (last && last.at >= window.since && now < last.until && !isAhead(last.at, now)) return false
+  return isOfDay(window, opensAt)
+}
+
+/**
+ * True if a window is closed, and had no attempt without an obstacle when it was last open.
+ * @param changedAt - when the project was last changed. Earlier windows do not count.
+ */
+export function wasWindowMissed(
+  window: UpdateWindow,
+  last: Attempt | undefined,
+  { changedAt, now }: Record<'changedAt' | 'now', UnixMs>,
+): boolean {
+  const openingBefore = (time: UnixMs) => lastDueAt({ ...window, at: window.from }, time)
+  let opensAt = openingBefore(now)
+  if (openSpanOf(window, now) && isOfDay(window, opensAt)) return false
+  while (!isOfDay(window, opensAt)) opensAt = openingBefore(opensAt - DAY_MS / 2)
+  if (opensAt < Math.max(window.since, changedAt)) return false
+  // A change of summer time since then shifts `opensAt` by an hour.
+  return last === undefined || last.at < opensAt - HOUR_MS || last.obstacle !== undefined
+}
+
+function isOfDay({ day, timeZone }: UpdateWindow, opensAt: UnixMs): boolean {
   const weekday = new Date(opensAt).toLocaleDateString('en-US', { timeZone, weekday: 'short' })
   return day === undefined || day === weekday.toLowerCase()
 }
@@ -79,14 +99,20 @@ export function countedRequests(all: readonly HubRequests[] = [], now: UnixMs): 
   return all.filter(({ at, count }) => count > 0 && Math.abs(now - at) < HUB_PERIOD_MS)
 }
 
-/** Daily checks get only half of the requests, so that they cannot keep windows from being used. */
-export function mayAskHub(
-  purpose: 'check' | 'update',
+/**
+ * Returns why a payer may not ask Docker Hub now, if there is a reason. For a daily check, each
+ * request counts twice, so that those checks cannot keep windows from being used.
+ */
+export function hubObstacleOf(
+  { payer, isDaily = false }: { readonly payer: Payer; readonly isDaily?: boolean },
   all: readonly HubRequests[] | undefined,
   now: UnixMs,
-): boolean {
-  const used = countedRequests(all, now).reduce((sum, { count }) => sum + count, 0)
-  return used < (purpose === 'check' ? HUB_REQUESTS_MAX / 2 : HUB_REQUESTS_MAX)
+): string | undefined {
+  const weight = isDaily ? 2 : 1
+  const charges = countedRequests(all, now).map((one) => ({ ...one, count: weight * one.count }))
+  const shortage = shortageOf(SHARE_LIMITS.hubRequests, charges, payer)
+  const who = shortage === 'total' ? 'the network' : `the namespace ${payer}`
+  return shortage && `${who} has used its share of Docker Hub's limit`
 }
 
 /** True for a time that a wrong clock has written. */

@@ -10,9 +10,11 @@ import { useBundleAsProgram } from '@mycelium/test-support/own-program'
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { localCall } from '../../../src/component/call.ts'
 import type { Context } from '../../../src/component/context.ts'
-import { checkOut, CHECKOUTS_MAX, type Fetch } from '../../../src/component/git/reader.ts'
+import { checkOut, type Fetch } from '../../../src/component/git/reader.ts'
 import { type FetchLimits, gitSandboxFor } from '../../../src/component/git/sandbox.ts'
 import type { Repository } from '../../../src/component/git/schemas.ts'
+import { SharedSlots } from '../../../src/component/shared-slots.ts'
+import { SHARE_LIMITS } from '../../../src/core/fair-share.ts'
 import { folderWith } from '../../read/folder-kit.ts'
 import { name, useSharedState } from '../projects-kit.ts'
 import { CANNOT_FETCH, GitKit, NEEDS, shopWith } from './git-kit.ts'
@@ -22,7 +24,7 @@ useSharedState()
 beforeAll(useBundleAsProgram)
 
 const LIMITS: FetchLimits = { mebibytes: 4, fileCount: 200, timeoutMs: 100_000 }
-const checkouts = new Set<object>()
+const checkouts = new SharedSlots(SHARE_LIMITS.checkouts, 'has as many checkouts')
 
 async function fetch(kit: GitKit, wanted: Partial<Repository & Fetch> = {}, limits = LIMITS) {
   const context = { ...kit.deps, checkouts } as unknown as Context
@@ -227,8 +229,9 @@ describe.skipIf(CANNOT_FETCH)(`a repository ${NEEDS}`, () => {
   it('waits for a place on the node', async () => {
     const kit = await GitKit.start()
     kit.server.commit(shopWith('nginx'))
-    const all = await Promise.all(Array.from({ length: CHECKOUTS_MAX + 1 }, () => outcomeOf(kit)))
-    expect(all.filter((one) => one.includes('repositories already'))).toHaveLength(1)
-    expect(checkouts.size).toBe(0)
+    const length = SHARE_LIMITS.checkouts.totalMax
+    const all = await Promise.all(Array.from({ length: length + 1 }, () => outcomeOf(kit)))
+    expect(all.filter((one) => one.includes('as many checkouts'))).toHaveLength(1)
+    for (const slot of Array.from({ length }, () => checkouts.take({}))) slot[Symbol.dispose]()
   })
 })

@@ -6,8 +6,8 @@ import { prepareComposeProgram } from '@mycelium/images'
 import { missingSandbox, useBundleAsProgram } from '@mycelium/test-support/own-program'
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { respondTo } from '../../../src/component/text/reader-process.ts'
-import { READERS_MAX } from '../../../src/component/text/reader.ts'
 import { sandboxFor } from '../../../src/component/text/sandbox.ts'
+import { SHARE_LIMITS } from '../../../src/core/fair-share.ts'
 import { folderWith, read } from '../../read/folder-kit.ts'
 import { name, ProjectsKit, useSharedState } from '../projects-kit.ts'
 
@@ -137,8 +137,9 @@ describe.skipIf(missingSandbox())('in the sandbox (needs user namespaces)', () =
     const kit = new ProjectsKit()
     const compose = `${WEB}    command: [&a ${'a-'.repeat(50_000)}${', *a'.repeat(21)}]`
     const plan = (compose: string) => kit.run('project.plan-text', { name, compose }).catch(String)
-    const errors = await Promise.all(Array.from({ length: READERS_MAX + 1 }, () => plan('a')))
-    expect(errors.filter((one) => JSON.stringify(one).includes('files already'))).toHaveLength(1)
+    const length = SHARE_LIMITS.readers.totalMax + 1
+    const errors = await Promise.all(Array.from({ length }, () => plan('a')))
+    expect(errors.filter((one) => JSON.stringify(one).includes('files as it can'))).toHaveLength(1)
     expect(await plan(compose)).toContain('too large: a node reads it within')
   })
 })

@@ -4,8 +4,9 @@ import { describe, expect, it } from 'vitest'
 import { unansweredOffer } from '../../../src/component/health-offers.ts'
 import { projectLines } from '../../../src/component/project-lines.ts'
 import { UpdateStore } from '../../../src/component/updates/store.ts'
+import { SHARE_LIMITS } from '../../../src/core/fair-share.ts'
 import { DROPPED_MS_MAX } from '../../../src/core/updates/guarded-change.ts'
-import { HUB_REQUESTS_MAX } from '../../../src/core/updates/schedule.ts'
+import { sourceOf } from '../../engine/engine-kit.ts'
 import { name, useSharedState } from '../projects-kit.ts'
 import { ROLLS_BACK, UpdatesKit, windowIn } from './updates-kit.ts'
 
@@ -59,6 +60,24 @@ describe('the check', () => {
     expect((await kit.view()).updates).toMatchObject({ images: ['web'], system: true })
     kit.clock.unixMs = () => Date.now() + 3 * 86_400_000
     expect(await kit.view()).not.toHaveProperty('updates')
+  })
+
+  it('says whether a newer system has a security update, if the checks tell', async () => {
+    const kit = await UpdatesKit.open()
+    const { vmSystems } = kit
+    const check = async (days: number) => {
+      kit.clock.unixMs = () => Date.now() + days * 86_400_000
+      return (await kit.run('project.check-updates', { name, only: 'system' })).isSecurity
+    }
+    vmSystems.newest = 'second'
+    expect(await check(0)).toBeUndefined()
+    vmSystems.present = { ...vmSystems.present, checkedAt: Date.now() }
+    expect(await check(1)).toBe(false)
+    expect((await kit.view()).notes.join()).toContain('fixes for its system, but none for security')
+    expect(await check(9)).toBeUndefined()
+    vmSystems.securityFiles = ['linux_2.deb']
+    expect([await check(10), await check(11)]).toEqual([true, true])
+    expect((await kit.view()).notes.join()).toContain('has security updates for its system')
   })
 
   it('says who has not answered', async () => {
@@ -233,13 +252,42 @@ describe('a window', () => {
     const kit = await UpdatesKit.open()
     kit.publish(1)
     const store = new UpdateStore(kit.deps)
-    const hubRequests = [{ at: Date.now(), count: HUB_REQUESTS_MAX - 3 }]
+    const hubRequests = [{ at: Date.now(), count: SHARE_LIMITS.hubRequests.totalMax - 3 }]
     await store.change(() => ({ hubRequests }), {})
     expect(await kit.window()).toEqual([UPDATED])
     expect([await kit.window(), kit.engine.lookups]).toEqual([[], ['db:1', 'web:1']])
     expect((await kit.view()).notes.join()).toContain(
       'was not used: the network has used its share',
     )
+  })
+
+  it("needs no share of Docker Hub's limit for images of other registries", async () => {
+    const kit = await UpdatesKit.open()
+    await kit.finish(kit.deploy(sourceOf({ web: { image: 'registry.example/web:1' } })))
+    const hubRequests = [{ at: Date.now(), count: SHARE_LIMITS.hubRequests.totalMax }]
+    await new UpdateStore(kit.deps).change(() => ({ hubRequests }), {})
+    await kit.window()
+    expect(kit.engine.lookups).toEqual(['registry.example/web:1'])
+  })
+
+  it('that has closed unused is a finding', async () => {
+    const kit = await UpdatesKit.open()
+    await kit.run('project.schedule', { name, part: 'images', window: windowIn(3) })
+    expect(kit.findings).toEqual([])
+    kit.clock.unixMs = () => Date.now() + 6 * 3_600_000
+    const finding = /^advice: the last window of the project shop was not used for its images/
+    await kit.until(() => expect(kit.findings).toEqual([expect.stringMatching(finding)]))
+  })
+
+  it("names the services that Watchtower's opt-in mode would leave alone", async () => {
+    const kit = await UpdatesKit.open()
+    const wanted = { part: 'images', window: windowIn(3) } as const
+    expect(await kit.run('project.schedule-all', wanted)).not.toHaveProperty('unmarked')
+    const labels = { 'com.centurylinklabs.watchtower.enable': 'true' }
+    Object.assign(kit.engine.containers.get('web')!.Config.Labels, labels)
+    const named = { unmarked: [{ project: name, services: ['db'] }] }
+    expect(await kit.run('project.schedule-all', wanted)).toMatchObject(named)
+    expect(await kit.run('project.schedule', { name, ...wanted })).toMatchObject(named)
   })
 
   it('for the system waits for a boot that starts its services late', async () => {

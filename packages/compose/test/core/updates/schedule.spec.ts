@@ -1,13 +1,14 @@
 import { openSpanOf } from '@mycelium/component/core'
 import { expect, it } from 'vitest'
+import { SHARE_LIMITS } from '../../../src/core/fair-share.ts'
 import { isExcluded } from '../../../src/core/updates/exclusion.ts'
 import {
   type Attempt,
   FIRST_CHECK_MS,
-  HUB_REQUESTS_MAX,
+  hubObstacleOf,
   isAttemptDue,
   isCheckDue,
-  mayAskHub,
+  wasWindowMissed,
   type UpdateWindow,
 } from '../../../src/core/updates/schedule.ts'
 
@@ -47,10 +48,10 @@ it('checks daily, and for the first time only after hours', () => {
 })
 
 it('stops asking Docker Hub at its share of the limit, for six hours', () => {
-  expect(mayAskHub('check', [{ at: 0, count: HUB_REQUESTS_MAX / 2 }], 0)).toBe(false)
-  const asked = (count: number, hours: number) =>
-    mayAskHub('update', [{ at: 0, count }], hours * HOUR_MS)
-  const max = HUB_REQUESTS_MAX
+  const max = SHARE_LIMITS.hubRequests.totalMax
+  const asked = (count: number, hours: number, isDaily = false) =>
+    hubObstacleOf({ payer: undefined, isDaily }, [{ at: 0, count }], hours * HOUR_MS) === undefined
+  expect([asked(max / 2 - 1, 0, true), asked(max / 2, 0, true)]).toEqual([true, false])
   expect([asked(max - 1, 0), asked(max, 5.9), asked(max, 6)]).toEqual([true, false, true])
 })
 
@@ -62,4 +63,26 @@ it.each([
   ['monitor-only', 'false', false],
 ])("reads Watchtower's label %s=%s", (key, value, expected) => {
   expect(isExcluded({ [`com.centurylinklabs.watchtower.${key}`]: value })).toBe(expected)
+})
+
+// The first day of 1970 was a Thursday.
+it.each([
+  [{ hours: 28 }, false],
+  [{ hours: 30 }, true],
+  [{ hours: 30, triedAt: 3 }, true],
+  [{ hours: 30, triedAt: 27 }, false],
+  [{ hours: 30, triedAt: 27, obstacle: 'db is unhealthy' }, true],
+  [{ hours: 30, changedAt: 29 }, false],
+  [{ hours: 30, day: 'sat' }, false],
+  [{ hours: 100, day: 'sat' }, true],
+  [{ hours: 100, day: 'sat', triedAt: 51 }, false],
+] as const)('judges whether a window from 03:00 to 05:00 was missed: %j', (given, isMissed) => {
+  const { hours, day, triedAt, obstacle, changedAt } = {
+    ...{ day: undefined, triedAt: undefined, obstacle: undefined, changedAt: 0 },
+    ...given,
+  }
+  const window = { from: '03:00', to: '05:00', timeZone: 'UTC', since: 0, day }
+  const last = triedAt && { at: triedAt * HOUR_MS, until: 0, obstacle }
+  const times = { changedAt: changedAt * HOUR_MS, now: hours * HOUR_MS }
+  expect(wasWindowMissed(window, last, times)).toBe(isMissed)
 })

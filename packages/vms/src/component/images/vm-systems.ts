@@ -17,8 +17,10 @@ export function createVmSystems(deps: ConverterDeps): VmSystems {
       await vms.untilKnown(options)
       return (await definitionOf(vms, name)).image
     },
-    findNewest: async ({ signal = deps.stopped }) =>
-      await (await import('./guest-makers.ts')).findNewestComposePackages({ signal }),
+    findNewest: async ({ signal = deps.stopped, onSecurityFiles }) => {
+      const { findNewestComposePackages } = await import('./guest-makers.ts')
+      return await findNewestComposePackages({ signal, onSecurityFiles })
+    },
     buildNewest: async ({ signal = deps.stopped }) =>
       (await vms.images.findSystem(COMPOSE, { signal, renew: true })).ref,
     bootWith: async (name, system, { signal = deps.stopped }) => {
