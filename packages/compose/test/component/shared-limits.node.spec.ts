@@ -1,5 +1,6 @@
 /** Lets one namespace take all that it can of everything that is shared. */
 import type { Actor } from '@mycelium/component'
+import { NAMESPACES_PREFIX, namespaceStore } from '@mycelium/component/records'
 import { useBundleAsProgram } from '@mycelium/test-support/own-program'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { localCall } from '../../src/component/call.ts'
@@ -26,10 +27,17 @@ async function flood(count: number, run: () => Promise<unknown>): Promise<void> 
   expect(first).toContain('as the namespace default may ask for')
 }
 
+/** Returns a store that can put projects into the namespace `eves`. */
+async function storeWithNamespace({ deps }: UpdatesKit): Promise<ProjectStore> {
+  const value = { version: 1, name: 'eves', quota: {}, reachesLan: false } as const
+  await namespaceStore(deps).update(`${NAMESPACES_PREFIX}eves`, () => ({ value }), {})
+  return new ProjectStore(deps)
+}
+
 /** Adds a project of another namespace. */
 async function addNeighbor(kit: UpdatesKit, fields: Partial<ProjectRecord>): Promise<void> {
   const record = { ...createRecord(kit.deps, 'blog'), version: 2, namespace: 'eves' } as const
-  await new ProjectStore(kit.deps).create({ ...record, ...fields }, {})
+  await (await storeWithNamespace(kit)).create({ ...record, ...fields }, {})
 }
 
 const CASES: Record<keyof typeof SHARE_LIMITS, () => Promise<void>> = {
@@ -79,7 +87,7 @@ describe.skipIf(CANNOT_FETCH)(`the owner is served ${NEEDS}`, () => {
 it("makes a namespace's download give way to the owner's window", async () => {
   const kit = await UpdatesKit.open()
   kit.publish(1)
-  const store = new ProjectStore(kit.deps)
+  const store = await storeWithNamespace(kit)
   const { lookupCount } = kit.vmSystems
   // The same project stands in for both: its attempt begins in a namespace, and it then leaves it.
   await store.change(await kit.record(), () => ({ version: 2, namespace: 'eves' }), {})

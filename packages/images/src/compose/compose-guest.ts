@@ -7,7 +7,6 @@ import { readKernel } from '../guest/kernel.ts'
 import {
   openBuildContext,
   type GuestImage,
-  type GuestImageInit,
   type BuildContext,
   packInitramfs,
 } from '../guest/build-context.ts'
