@@ -144,8 +144,8 @@ it('says why a device does not work', async () => {
 
 /** Returns the 32 bits at an offset of what an ioctl says about a terminal. */
 function ask(path: string, request: number, offset: number): number {
-  const script = `sysopen(T, $ARGV[0], 04402) or die; $_ = "\\0" x 44; ioctl(T, ${request}, $_) or die;
-    print unpack("x${offset} L", $_)`
+  const script = `sysopen(T, $ARGV[0], 04402) or die; $_ = "\\0" x 44;
+    ioctl(T, ${request}, $_) or die; print unpack("x${offset} L", $_)`
   return Number(execFileSync('perl', ['-e', script, path]))
 }
 const speedOf = (path: string): number => ask(path, 0x802c542a, 40)
