@@ -1,5 +1,12 @@
-import { type ActorOptions, NotReadyError } from '@mycelium/component'
-import { type Charge, payerOfCommand, type ShareLimits, shortageOf } from '../core/fair-share.ts'
+import { type Actor, type ActorOptions, NotReadyError } from '@mycelium/component'
+import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
+import { type Charge, type Payer, type ShareLimits, shortageOf } from '../core/fair-share.ts'
+
+/** Returns who pays for a command. The local socket and the network's admins are the owner. */
+export function payerOfCommand(actor: Actor | undefined): Payer {
+  if (actor === undefined || actor.useNetworkAdmin !== undefined) return undefined
+  return actor.namespace ?? DEFAULT_NAMESPACE
+}
 
 /** Limits how many commands do one kind of work on this node at a time. */
 export class SharedSlots {

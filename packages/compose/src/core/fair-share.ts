@@ -1,5 +1,4 @@
 /** Divides what all projects share among the namespaces, and keeps a part for the owner. */
-import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
 
 /** The namespace that is charged for some work. It is undefined for the network's owner. */
 export type Payer = string | undefined
@@ -32,16 +31,6 @@ export const SHARE_LIMITS = {
   /** The guarded changes of the network at a time. */
   turns: { totalMax: 3, namespaceMax: 1, keptCount: 1 },
 } as const satisfies Record<string, ShareLimits>
-
-/** Returns who pays for a command. The local socket and the network's admins are the owner. */
-export function payerOfCommand(
-  actor:
-    | { readonly namespace?: string | undefined; readonly useNetworkAdmin?: unknown }
-    | undefined,
-): Payer {
-  if (actor === undefined || actor.useNetworkAdmin !== undefined) return undefined
-  return actor.namespace ?? DEFAULT_NAMESPACE
-}
 
 /**
  * Returns whose limit keeps a payer from using more, if any does. What a namespace has used beyond

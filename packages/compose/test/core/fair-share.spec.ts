@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
-import { payerOfCommand, shortageOf } from '../../src/core/fair-share.ts'
+import { payerOfCommand } from '../../src/component/shared-slots.ts'
+import { shortageOf } from '../../src/core/fair-share.ts'
 
 const LIMITS = { totalMax: 4, namespaceMax: 2, keptCount: 1 }
 
@@ -19,6 +20,8 @@ it.each([
 })
 
 it("takes only the local socket and the network's admins for the owner", () => {
-  const actors = [undefined, { namespace: 'shop', useNetworkAdmin() {} }, { namespace: 'shop' }, {}]
+  const ann = { name: 'ann', keyHash: '' }
+  const tenant = { ...ann, namespace: 'shop' }
+  const actors = [undefined, { ...tenant, useNetworkAdmin() {} }, tenant, ann]
   expect(actors.map(payerOfCommand)).toEqual([undefined, undefined, 'shop', 'default'])
 })

@@ -3,18 +3,13 @@ import type { Finding } from '@mycelium/component'
 import { STEPS } from '../../constants.ts'
 import type { GuardedChange } from '../../core/updates/guarded-change.ts'
 import { isHalted, NOT_RUNNING } from '../../core/updates/outcomes.ts'
-import {
-  type Part,
-  UPDATED_PARTS,
-  wasWindowMissed,
-  windowOf,
-  windowText,
-} from '../../core/updates/schedule.ts'
+import { type Part, UPDATED_PARTS, windowOf, windowText } from '../../core/updates/schedule.ts'
 import { hasSecurityUpdate, newerSystemText } from '../../core/updates/security.ts'
 import type { ProjectView } from '../commands.ts'
 import type { Context } from '../context.ts'
 import type { ProjectRecord } from '../store.ts'
 import { FINDINGS } from './findings.ts'
+import { wasWindowMissed } from './missed-window.ts'
 import type { NetworkUpdates } from './store.ts'
 
 /** For how long a failed update is a warning. It outlasts the time to the next daily window. */

@@ -1,5 +1,4 @@
 /** Decides when projects are checked for newer versions, and when they are updated. */
-import { lastDueAt, openSpanOf } from '@mycelium/component/core'
 import type { UnixMs } from '@mycelium/interface'
 import { type Payer, SHARE_LIMITS, shortageOf } from '../fair-share.ts'
 
@@ -65,25 +64,8 @@ export function isAttemptDue(
   return isOfDay(window, opensAt)
 }
 
-/**
- * True if a window is closed, and had no attempt without an obstacle when it was last open.
- * @param changedAt - when the project was last changed. Earlier windows do not count.
- */
-export function wasWindowMissed(
-  window: UpdateWindow,
-  last: Attempt | undefined,
-  { changedAt, now }: Record<'changedAt' | 'now', UnixMs>,
-): boolean {
-  const openingBefore = (time: UnixMs) => lastDueAt({ ...window, at: window.from }, time)
-  let opensAt = openingBefore(now)
-  if (openSpanOf(window, now) && isOfDay(window, opensAt)) return false
-  while (!isOfDay(window, opensAt)) opensAt = openingBefore(opensAt - DAY_MS / 2)
-  if (opensAt < Math.max(window.since, changedAt)) return false
-  // A change of summer time since then shifts `opensAt` by an hour.
-  return last === undefined || last.at < opensAt - HOUR_MS || last.obstacle !== undefined
-}
-
-function isOfDay({ day, timeZone }: UpdateWindow, opensAt: UnixMs): boolean {
+/** True if a window may open at this time, by its day of the week. */
+export function isOfDay({ day, timeZone }: UpdateWindow, opensAt: UnixMs): boolean {
   const weekday = new Date(opensAt).toLocaleDateString('en-US', { timeZone, weekday: 'short' })
   return day === undefined || day === weekday.toLowerCase()
 }

@@ -1,5 +1,6 @@
 import { openSpanOf } from '@mycelium/component/core'
 import { expect, it } from 'vitest'
+import { wasWindowMissed } from '../../../src/component/updates/missed-window.ts'
 import { SHARE_LIMITS } from '../../../src/core/fair-share.ts'
 import { isExcluded } from '../../../src/core/updates/exclusion.ts'
 import {
@@ -8,7 +9,6 @@ import {
   hubObstacleOf,
   isAttemptDue,
   isCheckDue,
-  wasWindowMissed,
   type UpdateWindow,
 } from '../../../src/core/updates/schedule.ts'
 
