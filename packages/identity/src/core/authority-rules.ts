@@ -9,6 +9,7 @@
  * - A removed authority does not count as a co-signer of anything dated after its removal.
  * - If an issuer equivocates (two different facts with one number), an `authority-added` among them
  *   does not count, but an `authority-removed` does. Facts that expire are exempt.
+ *   A member refuses the second fact if it comes late: see `facts-state.ts`.
  * - Removals can form cycles, as when two authorities remove each other. Facts that count
  *   regardless are settled first. Of the others, a removal that undermines its own issuer's
  *   authority does not count. Then the most senior issuer's removal counts, those that would

@@ -228,7 +228,7 @@ export class FactNetworkState implements MandatedState {
     const record = readFact(this.#context(false), id, envelope)
     if (typeof record === 'string') return { verdict: 'refused', why: record }
     if (isExpired(record, now)) return { verdict: 'refused', why: 'it has expired' }
-    const obstacle = this.#obstacleTo(record)
+    const obstacle = this.#obstacleTo(record) ?? this.#lateDispute(record, now)
     if (obstacle === 'known') return { verdict: 'known' }
     if (obstacle !== undefined) return { verdict: 'refused', why: obstacle }
     this.#hold(record)
@@ -283,6 +283,23 @@ export class FactNetworkState implements MandatedState {
     if (this.#kept.size + this.#held.size >= FACTS_MAX + FACTS_HELD_MAX) return 'too many facts'
     const ofIssuer = this.#countOfIssuer.get(record.issuer) ?? 0
     return ofIssuer >= FACTS_PER_ISSUER_MAX ? 'too many facts of one issuer' : undefined
+  }
+
+  /**
+   * Refuses a second fact under the number that has made a node an authority. Whoever steals the
+   * issuer's key could otherwise void that admission, and every revocation by that node with it.
+   * The facts alone do not tell which of the two came first, so this is decided at their arrival.
+   */
+  #lateDispute(record: FactRecord, now: UnixSeconds): string | undefined {
+    const slot = [...(this.#slots.get(slotOf(record)) ?? [])]
+    if (this.mandate || !isPermanent(record) || slot.some(({ hash }) => hash === record.hash))
+      return undefined
+    const isSettled = (one: FactRecord): boolean =>
+      one.fact.statement.kind === 'authority-added' &&
+      this.#counts(one) &&
+      now > one.fact.at + CLOCK_SKEW_S
+    const isRefused = slot.some(isSettled) && conflictsOf(slot).size === 0
+    return isRefused ? 'its number has already admitted an authority' : undefined
   }
 
   #hold(record: FactRecord): void {

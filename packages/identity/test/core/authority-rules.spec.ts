@@ -220,6 +220,21 @@ describe('an issuer that signs two different facts with one sequence number', ()
     expect(state.facts()).toEqual(expect.arrayContaining([one, other]))
   })
 
+  it.each([
+    ['a token', fact({ issuer: g1, number: 1, statement: spent(1) })],
+    ['another admission', added(g1, 1, b)],
+  ])('cannot void an earlier admission with %s, before or after its removal', (_, forged) => {
+    const admitted = added(g1, 1, a)
+    const removed = fact({ issuer: a, number: 1, statement: removal(g1, 1) })
+    for (const facts of [[admitted], [admitted, removed]]) {
+      const state = stateOf(paper, { facts })
+      expect(state.add(forged, NOW + DAY).verdict).toBe('refused')
+      state.add(removed, NOW + DAY)
+      expect(state.authorities).toEqual([a.publicKey])
+      expect(stateOf(paper, { facts: state.facts() }).authorities).toEqual([a.publicKey])
+    }
+  })
+
   it('has neither of two conflicting isolation key rotations applied', () => {
     const rotated = (fill: number): Uint8Array =>
       fact({
