@@ -18,6 +18,8 @@ export class Guests {
   hasInterface = true
   /** The target of the network's own backups. */
   backupUrl = 'file:///mnt/nas'
+  /** Why the backups cannot be shown, if that is so. */
+  backupFailure: Error | undefined
   resolve: Resolver = () => undefined
   redirects: readonly { localPort: number; vms: readonly string[] }[] = []
 
@@ -36,7 +38,10 @@ export class Guests {
         load: async () => () => ({
           handlers: {
             'config.show': () => ({ values: [] }),
-            'backup.show': () => ({ target: { url: this.backupUrl } }),
+            'backup.show': () => {
+              if (this.backupFailure) throw this.backupFailure
+              return { target: { url: this.backupUrl } }
+            },
           },
           provides: { vms: createVms(this), connectVmPort: connectEcho },
         }),

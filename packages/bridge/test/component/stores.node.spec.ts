@@ -76,6 +76,14 @@ it('warns before a removal cuts off backups in either direction', async () => {
   expect([await home.view(), await away.view()]).toEqual([undefined, undefined])
 })
 
+it('warns before a removal if it cannot tell whether the backups need the bridge', async () => {
+  const { away, time, pair } = await openNetworks()
+  await pair()
+  away.guests.backupFailure = new Error('no majority')
+  const { stderr } = await time.during(away.one.run('bridge', 'remove', 'garden'))
+  expect(stderr).toMatch(/backups may depend on it, and cannot be checked: .*no majority/)
+})
+
 it('warns before the end of an import or an export cuts off backups, and only then', async () => {
   const { home, away, time, pair } = await openNetworks()
   await pair()
