@@ -37,6 +37,22 @@ describe('two machines get a witness as third voter', () => {
     expect((await garden.whole()).leader.standing?.place).toBe('nas')
   })
 
+  it.each([0, 300, 600, 1_200, 2_400])(
+    'although the founder restarts %i ms after it has begun to create the first record',
+    async (ms) => {
+      const garden = planted()
+      const [founder] = garden.machines
+      garden.places[0].answerMs = 500
+      for (const machine of garden.machines) machine.start()
+      await garden.until('the offer', () => founder.standing?.limit?.why === 'forming')
+      await garden.run(ms)
+      founder.crash()
+      await garden.run(1_000)
+      founder.start()
+      expect((await garden.whole()).leader.standing?.mayDie).toHaveLength(2)
+    },
+  )
+
   it('only when both run a version that supports it', async () => {
     const garden = planted()
     const [founder, other] = garden.machines
