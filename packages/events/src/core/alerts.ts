@@ -117,7 +117,10 @@ export function nextAlert(open: readonly Incident[], ages: FindingAges): AlertSt
     const next = open.map((one) => (one === cause ? widened : one))
     return nextAlert(next, ages) ?? { type: 'narrowed', open: next }
   }
-  const due = findings.find((one) => ages.isDue(one))
+  // A machine that returns with a fault prolongs its outage. Only a lasting one is news of its own.
+  const prolongs = ({ key, severity }: Finding): boolean =>
+    severity !== 'critical' && told.has(outageOf(key))
+  const due = findings.find((one) => ages.isDue(prolongs(one) ? { ...one, isExpected: true } : one))
   if (due !== undefined) {
     const keys = findings.map(({ key }) => key)
     let id = due.key
@@ -135,7 +138,10 @@ export function nextAlert(open: readonly Incident[], ages: FindingAges): AlertSt
     const holds = ({ key }: Finding): boolean =>
       !told.has(key) || one.keys.includes(key) || withoutState(key) === withoutState(one.id)
     const troubled = new Set(going.filter(holds).map(({ key }) => withoutState(key)))
-    const isOver = (key: string): boolean => ages.hasEnded(key) && !troubled.has(withoutState(key))
+    for (const { key } of findings.filter(prolongs)) troubled.add(outageOf(key))
+    // An unreachable machine reports no faults, which does not mean that they have ended.
+    const isOver = (key: string): boolean =>
+      ages.hasEnded(key) && ages.hasEnded(outageOf(key)) && !troubled.has(withoutState(key))
     return { ...one, keys: one.keys.filter((key) => !isOver(key)) }
   })
   const incident = open[narrowed.findIndex((one) => one.keys.length === 0 || isOutlived(one, ages))]
@@ -152,6 +158,11 @@ function isOutlived({ id, keys }: Incident, ages: FindingAges): boolean {
   const key = `${withoutState(id)}#unprotected`
   const isAlone = keys.length === 1 && keys[0] === key && !id.startsWith(key)
   return isAlone && ages.isLasting(key) && ages.present.some((one) => one.key === key)
+}
+
+/** Returns the key that says that the machine of a finding is unreachable, if it is about one. */
+function outageOf(key: string): string {
+  return `unreachable/${key.split('/')[1]}`
 }
 
 function isStart(key: string): boolean {

@@ -21,6 +21,9 @@ const CAUSES: Readonly<Record<string, readonly string[]>> = {
   decisions: ['unreachable'],
 }
 
+/** The findings about a machine that can cost a service its standby, or the network a vote. */
+const OUT_OF_SERVICE = ['unreachable', 'drain', 'data-disk-full', 'data-disk-hung']
+
 /** The first words that get a capital. Any other may be a name, whose case must stay. */
 const FIRST_WORD = /^(?:the|these|a|no|nothing|two|another|other|old|members|decisions) /
 
@@ -69,6 +72,7 @@ export const VERDICT_FINDINGS = defineFindings({
     scope: 'network',
     severity: 'warning',
     subject: 'node',
+    dependsOn: ['drain'],
     message: '{name} is off ({drain})',
     fix: 'start it; if it is gone for good: mycelium revoke {name}',
   },
@@ -76,6 +80,7 @@ export const VERDICT_FINDINGS = defineFindings({
     scope: 'network',
     severity: 'warning',
     subject: 'node',
+    dependsOn: ['unreachable'],
     message: '{name} is {drain}',
     fix: 'when it is to work again: mycelium resume {name}',
   },
@@ -118,7 +123,7 @@ export const VERDICT_FINDINGS = defineFindings({
   unprotected: {
     scope: 'network',
     severity: 'warning',
-    dependsOn: ['unreachable'],
+    dependsOn: OUT_OF_SERVICE,
     message: 'the {kind} {name} lacks protection: {why}',
     fix: 'see {details}',
   },
@@ -189,7 +194,7 @@ export const VERDICT_FINDINGS = defineFindings({
     code: 'no-spare-vote',
     scope: 'network',
     severity: 'warning',
-    dependsOn: ['unreachable'],
+    dependsOn: OUT_OF_SERVICE,
     message: 'the network stops if {names} fails',
     fix: 'bring the missing machines back',
   },

@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest'
 import { alertMessage } from '../../src/core/alert-message.ts'
 import { EXPECTED_DELAYS } from '../../src/core/alerts.ts'
+import type { MachineFacts } from '../../src/core/facts.ts'
+import { findingsOf } from '../../src/core/findings.ts'
 import { type Finding, FindingAges, type Incident, nextAlert } from '../../src/index.ts'
 
 /** The delay, in checks. */
@@ -80,6 +82,45 @@ it('covers the late effects of a dead machine by its alert, until all have ended
   ).toEqual(['begun unreachable/ann', 'ended unreachable/ann'])
 })
 
+const FULL = findingOf('data-disk-full/ann')
+const lasting = (findings: Finding[]): Finding[][] =>
+  Array.from({ length: EXPECTED_DELAYS }, () => findings)
+
+it('tells once of a machine that returns with a full disk, unless that lasts', () => {
+  const told = ['begun unreachable/ann', 'ended unreachable/ann']
+  expect(playPeriods([DEAD], [FULL], [FULL], [])).toEqual(told)
+  expect(playPeriods([DEAD], [FULL], [FULL])).toEqual(told.slice(0, 1))
+  expect(playPeriods([DEAD], ...lasting([FULL]))).toContain('begun data-disk-full/ann')
+  expect(playPeriods([DEAD], [findingOf('data-disk-full/bob')])).toHaveLength(3)
+})
+
+it('gives no all-clear for a full disk because its machine has lost power', () => {
+  const ofDisk = playPeriods([FULL], [DEAD], [FULL]).filter((one) => one.includes('disk'))
+  expect(ofDisk).toEqual(['begun data-disk-full/ann'])
+})
+
+/** Returns the findings of a network in which `ann` has this state. */
+function findingsWith(ann: Partial<MachineFacts>, isProtected = true): Finding[] {
+  const machines = ['ann', 'bob'].map((name) => ({ name, node: name, isReachable: true }))
+  const state = isProtected ? 'running' : 'unprotected'
+  const services = [{ kind: 'project', name: 'a', state, message: '', details: '' }] as const
+  return findingsOf({
+    ...{ observer: 'bob', warnings: [], survey: { services, shortfalls: new Map() } },
+    machines: machines.with(0, { ...machines[0]!, ...ann }),
+  })
+}
+
+it('covers the loss of a standby by the alert of its full disk', () => {
+  expect(playPeriods([FULL], [FULL, ...findingsWith({}, false)], [])).toHaveLength(2)
+})
+
+it('tells once of a drain, although its machine is off for a time', () => {
+  const drained = lasting(findingsWith({ drain: 'drained' }))
+  const off = lasting(findingsWith({ drain: 'drained', isReachable: false }, false))
+  expect(playPeriods(...drained, ...off, ...drained, [])).toHaveLength(2)
+  expect(playPeriods(...off, ...drained, [])).toHaveLength(2)
+})
+
 it('tells of a failure that begins long after a machine has died, or has another cause', () => {
   const silent = effect('project/a#degraded', 'critical')
   expect(playPeriods([DEAD], [DEAD], [silent, DEAD])).toHaveLength(2)
@@ -109,8 +150,7 @@ it('tells of a lack of protection that outlasts the failure which has hidden it'
   ]
   const told = ['begun project/a#degraded', 'ended project/a#degraded']
   expect(playPeriods([failed], [alone], [])).toEqual(told)
-  const lasting = Array.from({ length: EXPECTED_DELAYS }, () => [alone])
-  expect(playPeriods([failed], ...lasting)).toEqual([...told, 'begun project/a#unprotected'])
+  expect(playPeriods([failed], ...lasting([alone]))).toEqual([...told, 'begun project/a#unprotected'])
 })
 
 it('tells once of a start that keeps clients out and is then called a failure', () => {

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import type { DiskFaultKind, Finding } from '@mycelium/component'
 import { SHARED_FINDINGS } from '@mycelium/component/core'
 import { diskRefusalOf } from '@mycelium/disk'
+import { type DiskCheck, DiskState } from '../core/health/disk-state.ts'
 import { FINDINGS } from '../core/health/findings.ts'
 
 /** The disk is timed in ticks, so that a pause of this process does not count against it. */
@@ -21,13 +22,11 @@ const NEARLY_FULL = { share: 0.1, bytes: 5 * 2 ** 30 }
 /** `status` waits this long for a new check. */
 const REFRESH_MS_MAX = 100
 
-type Found = DiskFaultKind | 'nearly-full' | undefined
-
 /** Checks a data directory every few seconds, one check at a time. */
 export class DiskWatch implements Disposable {
   readonly #folder: string
   readonly #timer = setInterval(() => this.#tick(), TICK_MS).unref()
-  #found: Found
+  readonly #state = new DiskState()
   #checking: Promise<void> | undefined
   /** The number of ticks since the last check began. */
   #ticks = 1
@@ -38,12 +37,13 @@ export class DiskWatch implements Disposable {
 
   get kind(): DiskFaultKind | undefined {
     if (this.#checking !== undefined && this.#ticks >= HUNG_TICKS) return 'hung'
-    return this.#found === 'nearly-full' ? undefined : this.#found
+    const { current } = this.#state
+    return current === 'nearly-full' ? undefined : current
   }
 
   get fault(): Finding | undefined {
     if (this.kind) return SHARED_FINDINGS[`data-disk-${this.kind}`]()
-    return this.#found && FINDINGS['disk-nearly-full']()
+    return this.#state.current && FINDINGS['disk-nearly-full']()
   }
 
   /** Checks now, at most once a tick, and waits a moment for the result. */
@@ -66,7 +66,7 @@ export class DiskWatch implements Disposable {
   #check(): Promise<void> {
     this.#ticks = 0
     this.#checking = checkDisk(this.#folder).then((found) => {
-      this.#found = found
+      this.#state.checked(found)
       this.#checking = undefined
     })
     return this.#checking
@@ -74,7 +74,7 @@ export class DiskWatch implements Disposable {
 }
 
 /** Never rejects. It does not settle while the disk hangs. */
-async function checkDisk(folder: string): Promise<Found> {
+async function checkDisk(folder: string): Promise<DiskCheck> {
   try {
     await using key = await open(join(folder, 'identity', 'node-key'), 'r')
     // Linux takes write access to the file system before it looks the name up (`do_unlinkat` in
