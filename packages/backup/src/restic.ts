@@ -1,11 +1,10 @@
 /** Runs stock restic on a repository. Secrets reach it only through its environment. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { access, constants } from 'node:fs/promises'
-import { delimiter, isAbsolute, join, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import type { AbortOptions } from '@mycelium/interface'
 import { parsePlaceUrl } from '@mycelium/places'
-import { moveToBackground } from '@mycelium/interface/system'
+import { findProgram, moveToBackground } from '@mycelium/interface/system'
 import { CLEANUP_MS_MAX } from './constants.ts'
 import { BackupLockedError, BackupNoResticError, BackupResticError } from './errors.ts'
 import type { PruneInit } from './types.ts'
@@ -24,7 +23,7 @@ export type Restic = (command: string, ownFlags?: readonly string[]) => Promise<
 /** Finds the programs that the URL needs. Rejects with `ERR_BACKUP_NO_RESTIC`. */
 export async function findRestic(url: string, init: PruneInit): Promise<Restic> {
   const { cacheFolder, passphrase } = init
-  const program = await requireProgram('restic')
+  const program = requireProgram('restic')
   const { flags = [], env } = await locate(url, init)
   const cache = cacheFolder === undefined ? '--no-cache' : `--cache-dir=${resolve(cacheFolder)}`
   const variables = { ...env, RESTIC_PASSWORD: passphrase }
@@ -67,7 +66,7 @@ async function locate(
       },
     }
   }
-  const rclone = await requireProgram('rclone')
+  const rclone = requireProgram('rclone')
   const env = {
     ...{ RESTIC_REPOSITORY: 'rclone::webdav:', RCLONE_CONFIG: '/dev/null' },
     RCLONE_WEBDAV_URL: address.base,
@@ -78,28 +77,15 @@ async function locate(
   return { env: { ...env, RCLONE_WEBDAV_USER: login.user, RCLONE_WEBDAV_PASS: output.trim() } }
 }
 
-/** Returns the path of a program, if it is installed. */
-export async function findProgram(name: string): Promise<string | undefined> {
-  for (const folder of (process.env['PATH'] ?? '').split(delimiter).filter(isAbsolute)) {
-    const path = join(folder, name)
-    const isUsable = await access(path, constants.X_OK).then(
-      () => true,
-      () => false,
-    )
-    if (isUsable) return path
-  }
-  return undefined
-}
-
-async function requireProgram(name: BackupNoResticError['program']): Promise<string> {
-  const path = await findProgram(name)
+function requireProgram(name: BackupNoResticError['program']): string {
+  const path = findProgram(name)
   if (path === undefined) throw new BackupNoResticError(name)
   return path
 }
 
 /** Runs a program at low priority, and settles only when it has ended. */
 async function run(words: readonly string[], env: Variables, { signal }: AbortOptions, input = '') {
-  const [setpriv, nice] = [await findProgram('setpriv'), await findProgram('nice')]
+  const [setpriv, nice] = [findProgram('setpriv'), findProgram('nice')]
   const [program = '', ...args] = [
     ...(setpriv ? [setpriv, '--pdeathsig=INT', '--'] : []),
     ...(nice ? [nice, '-n', '19'] : []),

@@ -27,10 +27,12 @@ import { flipBit } from '../test-repository.ts'
 import { contentOf, openBackups, problemsOf } from './backups-kit.ts'
 
 it('warns at once if restic is not installed', async () => {
-  const { setUp } = await openBackups()
+  const { folder, run, setUp } = await openBackups()
   vi.stubEnv('PATH', newFolder())
   onTestFinished(() => void vi.unstubAllEnvs())
   expect(await setUp()).toContain('restic is not installed on this machine')
+  const { stderr } = await run(`backup to ${folder} -o json`)
+  expect(stderr).toMatch(/^warning: restic is not installed.*apt-get install restic\nopening/)
 })
 
 it('backs up at once and at night, goes on after a failure, and tests the result', async () => {

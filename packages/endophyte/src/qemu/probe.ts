@@ -1,12 +1,9 @@
 /** Finds the installed QEMU and checks its version and features. */
 import { execFile } from 'node:child_process'
-import { constants } from 'node:fs'
-import { access } from 'node:fs/promises'
-import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import { hostArchitecture } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
-import { unlessAborted } from '@mycelium/interface/system'
+import { findProgram, unlessAborted } from '@mycelium/interface/system'
 import type { QemuAccelerator, QemuArchitecture } from '../core/qemu-command.ts'
 import {
   formatVersion,
@@ -59,7 +56,7 @@ const ASK_LIMIT_MS = 10_000
 export async function probeQemu(init: QemuProbeInit = {}): Promise<QemuProbe> {
   const architecture = init.architecture ?? hostArchitecture()
   const name = qemuBinary(architecture)
-  const binary = await findProgram(name, init.searchPath ?? process.env['PATH'] ?? '')
+  const binary = findProgram(name, init.searchPath ?? process.env['PATH'] ?? '')
   if (binary === undefined) {
     throw new NoQemuError({ binary: name, packageName: qemuPackage(architecture) })
   }
@@ -152,19 +149,4 @@ export async function queryQemu<Answer>(
     process.kill()
     await process.exited
   }
-}
-
-async function findProgram(name: string, searchPath: string): Promise<string | undefined> {
-  for (const folder of searchPath.split(delimiter)) {
-    if (!folder.startsWith('/')) continue // a relative path depends on the working directory
-    const path = join(folder, name)
-    if (
-      await access(path, constants.X_OK).then(
-        () => true,
-        () => false,
-      )
-    )
-      return path
-  }
-  return undefined
 }

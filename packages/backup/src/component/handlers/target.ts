@@ -1,10 +1,9 @@
 /** Handles the commands that set up, pause and end backups. */
 import { randomBytes, randomInt } from 'node:crypto'
 import { stat } from 'node:fs/promises'
-import { codeOf, ConflictError, UsageError } from '@mycelium/component'
+import { codeOf, ConflictError, missingPrograms, UsageError } from '@mycelium/component'
 import { publicKeyOf } from '@mycelium/identity'
 import type { AbortOptions } from '@mycelium/interface'
-import { findProgram } from '../../restic.ts'
 import { type Access, openAccess, sealAccess } from '../access.ts'
 import { addressOf } from '../address.ts'
 import { tunnelTo } from '../bridge-target.ts'
@@ -23,9 +22,6 @@ import { listSubjects } from '../subjects.ts'
 import { chooseTarget } from '../target-directory.ts'
 import { RepositoryWorker } from '../worker/client.ts'
 
-const NO_RESTIC =
-  'restic is not installed on this machine, so old backups cannot be checked and deleted. ' +
-  'To do: on each full node, sudo apt-get install restic'
 const DEFAULTS = { at: '03:00', keep: { days: 7, weeks: 4, months: 6 }, bytesPerSecondMax: 0 }
 /** 32 characters that cannot be mistaken for one another. 24 of them hold 120 bits. */
 const PASSPHRASE_CHARACTERS = 'abcdefghijkmnpqrstuvwxyz23456789'
@@ -45,6 +41,8 @@ export async function setTarget(
   const passphrase = given ?? known?.passphrase ?? newPassphrase()
   const isGenerated = given === undefined && known === undefined
   const opened = { url, passphrase, login: login ?? known?.login }
+  const lacks = programWarnings(url)
+  for (const lack of lacks) job.onProgress(`warning: ${lack}`)
   job.onProgress(`opening ${url}`)
   await chooseTarget(context, url, job)
   await tunnelTo(context, url, { signal: job.signal, accept: true })
@@ -87,8 +85,7 @@ export async function setTarget(
     }
   }, job)
   await closeFormerRepositories(context, job)
-  const notes = await warningsOf(context, address, opened)
-  if (!(await findProgram('restic'))) notes.push(NO_RESTIC)
+  const notes = [...(await warningsOf(context, address, opened)), ...lacks]
   const target = await store.findTarget(job)
   if (target && isExposed(context, target)) {
     const { message, fix } = FINDINGS['backup-exposed']()
@@ -198,6 +195,17 @@ async function checkReuse(
   // The record of the current target says exactly who knows its key.
   if (!isCurrent && members.some(isCompromised))
     throw refusal(`a compromised node may have the key of ${url}`)
+}
+
+/** Backups are made without these programs, so their lack is only a warning. */
+function programWarnings(url: string): string[] {
+  const missing = missingPrograms({
+    restic: 'restic',
+    ...(/^davs?:/.test(url) && { rclone: 'rclone' }),
+  })
+  if (missing === undefined) return []
+  const { message, fix } = missing
+  return [`${message}, so old backups cannot be deleted. To do: on each full node, ${fix}`]
 }
 
 async function warningsOf(

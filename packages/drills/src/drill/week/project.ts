@@ -1,11 +1,9 @@
 /** The project of `drill week`: PostgreSQL, and a web server behind the HTTPS proxy. */
-import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { NotReadyError } from '@mycelium/component'
+import { requirePrograms } from '@mycelium/component'
 import { PROXY_IMAGE } from '@mycelium/compose/component'
 import { prepareComposeGuest, prepareContainerArchive, prepareProxyArchive } from '@mycelium/images'
-import { DNSMASQ } from './router.ts'
 
 export const PROJECT = 'photos'
 export const HTTPS_NAME = `${PROJECT}.drill.local`
@@ -47,10 +45,8 @@ export async function prepareWeek(init: {
   readonly signal: AbortSignal
   readonly onProgress: (line: string) => void
 }): Promise<void> {
-  if (!existsSync(DNSMASQ))
-    throw new NotReadyError('the drill needs dnsmasq as its DHCP server', {
-      fix: 'sudo apt-get install dnsmasq-base',
-    })
+  // dnsmasq is the DHCP server, and restic deletes the backups that expire.
+  requirePrograms({ dnsmasq: 'dnsmasq-base', restic: 'restic' })
   await prepareComposeGuest(init)
   await prepareProxyArchive(PROXY_IMAGE, init)
   await prepareContainerArchive('postgres', init)

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import type { Place } from '../wire.ts'
 
 /** On Debian, only root has its directory on the PATH. */
-export const DNSMASQ = '/usr/sbin/dnsmasq'
+const DNSMASQ = '/usr/sbin/dnsmasq'
 
 /** Two pools in the test subnet, above the machines' addresses. */
 const POOLS = ['10.203.0.100,10.203.0.149', '10.203.0.150,10.203.0.199'] as const

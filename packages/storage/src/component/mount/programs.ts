@@ -1,12 +1,11 @@
 /** Finds and runs the system programs that a mount needs. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync } from 'node:fs'
 import { open, readFile } from 'node:fs/promises'
-import { basename, isAbsolute, join } from 'node:path'
+import { basename } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { NotReadyError } from '@mycelium/component'
-import { pause } from '@mycelium/interface/system'
+import { NotReadyError, requirePrograms } from '@mycelium/component'
+import { findProgram, pause } from '@mycelium/interface/system'
 
 /** The Debian and Ubuntu package of each program. */
 const PACKAGES = {
@@ -28,20 +27,10 @@ const POLL_MS = 20
 
 type Program = keyof typeof PACKAGES
 
-export function findProgram(name: Program): string | undefined {
-  const folders = [...(process.env['PATH'] ?? '').split(':'), '/usr/sbin', '/sbin']
-  return folders
-    .filter(isAbsolute)
-    .map((folder) => join(folder, name))
-    .find(existsSync)
-}
-
+/** Returns the path of a program. It throws `ERR_NODE_NOT_READY` if that is not installed. */
 export function requireProgram(name: Program): string {
-  const path = findProgram(name)
-  if (path !== undefined) return path
-  throw new NotReadyError(`${name} is missing`, {
-    fix: `install it (apt install ${PACKAGES[name]})`,
-  })
+  requirePrograms({ [name]: PACKAGES[name] })
+  return findProgram(name) ?? name
 }
 
 /**
