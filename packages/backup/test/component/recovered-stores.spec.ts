@@ -67,7 +67,8 @@ const FILES: Readonly<Record<string, readonly string[]>> = {
     'spores/component/node-types/store.ts',
     'spores/component/services/store.ts',
   ],
-  'excluded: what the guests have cost one machine in the last day': [
+  'excluded: what one machine has measured of its links and its guests': [
+    'rhizomorph/component/measured-rates.ts',
     'vms/component/costs/store.ts',
   ],
   'excluded: the key of an edge and logins of a client, which are not on a node': [

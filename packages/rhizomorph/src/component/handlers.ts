@@ -3,6 +3,7 @@ import type { NodeId } from '@mycelium/interface'
 import type { LINKS_COMMANDS } from './commands.ts'
 import { describeLinks } from './describe.ts'
 import type { LinksPart } from './link-manager.ts'
+import type { MeasuredRates } from './measured-rates.ts'
 import { benchNet } from './net-bench.ts'
 
 /** The timeout for a whole benchmark of all links. */
@@ -15,7 +16,7 @@ const BENCH_MS_MAX = 10 * 60_000
 export function linksHandlers(
   context: NodeContext,
   links: LinksPart,
-  rates: Map<string, number>,
+  rates: MeasuredRates,
 ): Handlers<typeof LINKS_COMMANDS> {
   const { channels } = links
   const checkMember = (node: string): void => {
@@ -34,7 +35,7 @@ export function linksHandlers(
       const signal = gone ? AbortSignal.any([gone, timeout]) : timeout
       const deps = { channels, random: context.random }
       const rows = await benchNet(deps, { node: node as NodeId, seconds, signal })
-      for (const row of rows) if (row.kind === 'all') rates.set(node, row.bytesPerSecond)
+      for (const row of rows) if (row.kind === 'all') await rates.set(node, row.bytesPerSecond)
       return {
         rows: rows.map(({ roundTripMs: rttMs, ...row }) => ({ ...row, ...(rttMs && { rttMs }) })),
       }

@@ -2,15 +2,12 @@ import type { NodeContext, Offer, Providing } from '@mycelium/component'
 import type { LINKS_COMMANDS } from './commands.ts'
 import { linksHandlers } from './handlers.ts'
 import { LinksPart } from './link-manager.ts'
+import { MeasuredRates } from './measured-rates.ts'
 import { NODE_LINKS_SERVICE, type NodeLinks } from './service.ts'
 import type { LinksConfig } from './settings.ts'
 
-/** A list of an offer holds 64 texts. */
-const RATES_MAX = 64
-
-/** Offers what `bench net` has measured, each as `NODE BYTES_PER_SECOND`, for plans to use. */
-function offersOf(rates: ReadonlyMap<string, number>): readonly Offer[] {
-  const texts = [...rates].slice(-RATES_MAX).map(([node, rate]) => `${node} ${Math.round(rate)}`)
+/** Offers what `bench net` has measured, for plans to use. */
+function offersOf({ texts }: MeasuredRates): readonly Offer[] {
   return texts.length === 0 ? [] : [{ service: NODE_LINKS_SERVICE.name, details: { rates: texts } }]
 }
 
@@ -20,9 +17,12 @@ export function createLinks(
 ): Providing<typeof LINKS_COMMANDS, NodeLinks> {
   const links = new LinksPart(context, config)
   const { channels } = links
-  const rates = new Map<string, number>()
+  const rates = new MeasuredRates(context.folder)
   return {
-    start: () => links.start(),
+    start: async () => {
+      await rates.load()
+      await links.start()
+    },
     provides: { channels, links },
     handlers: linksHandlers(context, links, rates),
     offers: () => offersOf(rates),
