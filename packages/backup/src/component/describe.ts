@@ -34,7 +34,7 @@ export interface BackupRecords {
   readonly disks: readonly Listed[]
 }
 
-type Viewer = Pick<Context, 'clock' | 'membership'>
+type Viewer = Pick<Context, 'clock' | 'membership' | 'trust'>
 
 export async function readOverview(
   context: Context,

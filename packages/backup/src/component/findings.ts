@@ -127,13 +127,20 @@ export const FINDINGS = defineFindings({
     message: '{disk} is not recovered yet',
     fix: 'wait; mycelium backup shows the progress',
   },
-  /** A recovery proposes it after the last restore, and tries again every 15 minutes. */
+  /** A recovery proposes it after the last restore, and again until it is decided or rejected. */
   'policy-lost': {
     scope: 'network',
     severity: 'advice',
     subject: 'name',
     message: 'the policy {name} is not recovered yet',
     fix: 'mycelium propose policy {name} {value}',
+  },
+  'quorum-lost': {
+    code: 'policy-lost',
+    scope: 'network',
+    severity: 'advice',
+    message: 'one full node decides on membership, because the policy quorum is not recovered yet',
+    fix: 'add full nodes until there are {count}: mycelium code create',
   },
   'recovery-stuck': {
     code: 'backup-recovering',

@@ -56,6 +56,8 @@ const MANIFESTS = {
     config: z.record(z.string(), z.unknown()),
     /** The decided policies. Earlier releases saved none. */
     policies: z.record(z.string(), z.string()).optional(),
+    /** What the network had and no backup holds, such as `process counter`. */
+    excluded: z.array(z.string()).optional(),
     /** All members, with their multiaddrs. */
     members: z.array(
       z.object({ node: z.string(), name: z.string().optional(), addresses: z.array(z.string()) }),

@@ -4,7 +4,7 @@ import type { Context, Job } from './context.ts'
 import { FINDINGS } from './findings.ts'
 import type { Target } from './store.ts'
 
-type Viewer = Pick<Context, 'membership'>
+type Viewer = Pick<Context, 'membership' | 'trust'>
 
 /** The decision log refuses the policy `membership` in a network with fewer full nodes. */
 export const MEMBERSHIP_NODES_MIN = 4
@@ -22,15 +22,28 @@ export function duePolicies(
   return Object.entries(lostPolicies).filter(([name]) => name !== 'membership' || !isSmall)
 }
 
-/** Proposes the policies that are due, except those that were decided since. */
+/** What this needs of an entry of `decisions list`. */
+interface Proposal {
+  readonly what: string
+  readonly state: string
+  readonly objection?: string
+}
+
+/**
+ * Proposes the policies that are due, and forgets those that were decided or rejected. A proposal
+ * can expire or become outdated, so having made one is not enough.
+ */
 export async function proposePolicies(context: Context, target: Target, job: Job): Promise<void> {
-  const { call, store, trust } = context
+  const { call, store } = context
   // SAFETY: the decision log is no dependency of this package. Without it, no policy was saved.
-  const propose = call as (name: string, input: object, options: object) => Promise<unknown>
+  const ask = call as (name: string, input: object, options: object) => Promise<unknown>
+  const { proposals } = (await ask('decisions.list', {}, job)) as { proposals: Proposal[] }
   for (const [name, value] of duePolicies(context, target)) {
-    // `trust.policy` does not know `membership`, and a record must never make a node vote it away.
-    if (trust.policies?.()[name] === undefined)
-      await propose('propose', { change: { type: 'policy', name, value } }, job)
+    const own = proposals.filter(({ what }) => what === `policy ${name} ${value}`)
+    const isAnswered = own.some(({ state }) => state !== 'pending')
+    if (!isAnswered && !isDecided(context, name) && own.every(({ objection }) => objection))
+      await ask('propose', { change: { type: 'policy', name, value } }, job)
+    if (!isAnswered && !isDecided(context, name)) continue
     await store.changeTarget(
       ({ lostPolicies: { [name]: _, ...rest } = {} }) => ({ lostPolicies: rest }),
       job,
@@ -38,5 +51,18 @@ export async function proposePolicies(context: Context, target: Target, job: Job
   }
 }
 
-export const policyFindings = (context: Viewer, target: Target): Finding[] =>
-  duePolicies(context, target).map(([name, value]) => FINDINGS['policy-lost']({ name, value }))
+export function policyFindings(context: Viewer, target: Target): Finding[] {
+  const due = new Map(duePolicies(context, target))
+  if (target.recovery?.pending.length) return []
+  return Object.entries(target.lostPolicies ?? {})
+    .filter(([name]) => !isDecided(context, name))
+    .map(([name, value]) =>
+      due.has(name)
+        ? FINDINGS['policy-lost']({ name, value })
+        : FINDINGS['quorum-lost']({ count: MEMBERSHIP_NODES_MIN }),
+    )
+}
+
+/** `trust.policy` does not know `membership`, and a record must never make a node vote it away. */
+const isDecided = ({ trust }: Viewer, name: string): boolean =>
+  trust.policies?.()[name] !== undefined

@@ -95,7 +95,8 @@ async function attempt(run: Run, one: Pending): Promise<void> {
   let rest: Pending | undefined
   try {
     const [problem] = await recover(run, one)
-    if (problem !== undefined) rest = { ...one, isBegun: true, problem, retryAt: undefined }
+    if (problem !== undefined || (await isStarting(run, one)))
+      rest = { ...one, isBegun: true, problem, retryAt: undefined }
   } catch (error) {
     run.signal.throwIfAborted()
     // An attempt that has lost an hour of downloads must not be repeated at once.
@@ -109,8 +110,16 @@ async function attempt(run: Run, one: Pending): Promise<void> {
   }
   await record(run, one.key, rest)
   if (rest === undefined) logger.log('info', 'recovered', { name: one.key })
-  else if (rest.problem !== one.problem)
+  else if (rest.problem !== undefined && rest.problem !== one.problem)
     logger.log('warn', 'not recovered yet', { name: one.key, why: rest.problem })
+}
+
+/** Returns true for a project whose services and ports are not ready yet, and have not failed. */
+async function isStarting({ context, signal }: Run, { key }: Pending): Promise<boolean> {
+  const reports = (await context.workload?.survey?.({ signal })) ?? []
+  return reports.some(
+    (one) => one.kind === 'project' && one.name === key && one.state === 'starting',
+  )
 }
 
 /** Replaces a pending entry, or removes it. The recovery is complete without entries. */

@@ -42,7 +42,7 @@ const target = z.looseObject({
    * network's state from which it began.
    */
   recovery: z.object({ networkId: z.string(), pending: z.array(pending) }).optional(),
-  /** The policies of the lost network, from `recover` until they have been proposed again. */
+  /** The policies of the lost network, from `recover` until each is decided or rejected. */
   lostPolicies: z.record(z.string(), z.string()).optional(),
 })
 

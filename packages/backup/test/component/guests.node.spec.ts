@@ -3,10 +3,11 @@ import { once } from 'node:events'
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
-import { type NodeContext, STATE_SERVICE } from '@mycelium/component'
+import { type NodeContext, STATE_SERVICE, type StateService } from '@mycelium/component'
 import type { CommandContext } from '@mycelium/component/cli'
 import type { SignedRecordStoreDeps } from '@mycelium/component/records'
 import { BackupNotEmptyError } from '@mycelium/identity'
+import { PROCESS_TABLE_PREFIX } from '@mycelium/processes/component'
 import { expect, it, onTestFinished } from 'vitest'
 import { recover } from '../../src/component/cli/recover.ts'
 import { BackupStore } from '../../src/component/store.ts'
@@ -135,6 +136,9 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   workload.addGuest('project', 'shop', contentOf('shop'))
   workload.ports.set('shop', ['80:80/tcp'])
   workload.policies = { ...policies, membership: 'quorum' }
+  const { state } = await one.contextWith<StateService>([STATE_SERVICE.name])
+  for (const key of [`${PROCESS_TABLE_PREFIX}counter`, 'config/components/wiki'])
+    await state.put(key, new Uint8Array(1))
   await setUp()
   await say('backup run')
   workload.policies = {}
@@ -169,6 +173,7 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   expect(printed.join()).toMatch(
     /shop loses all that was written since its backup of 2.*To lose no/,
   )
+  expect(printed.join()).toMatch(/no backup holds the process counter.*the component wiki/)
   expect(printed.join()).toContain('proposed once there are 4 full nodes')
 
   cpSync(dataDir, paths.dataFolder, { recursive: true })
@@ -178,6 +183,7 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   await expect(say('backup run')).rejects.toThrow('a recovery is under way')
   expect(workload.policies).toEqual({})
   workload.refusal = undefined
+  workload.isStarting = true
 
   // The pause after a broken download does not grow with the time that it took.
   workload.disks.beforeWrite = async () => {
@@ -192,6 +198,9 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   expect(broken?.retryAt).toBeLessThanOrEqual(opened.clock.unixMs())
   await time.until(() => expect([has('data', 'data'), has('shop', 'shop')]).toEqual([true, true]))
   await time.until(() => expect(problemsOf(one)).not.toContain('no machine has room'))
+  expect(problemsOf(one)).toContain('shop is not recovered yet. To do: wait')
+  workload.isStarting = false
+  await time.until(() => expect(problemsOf(one)).toContain('the recovery is complete'))
   expect(problemsOf(one)).toContain('backup resume')
   expect(workload.volumes.get('data')).toMatchObject({ copiesWanted: 2 })
   expect(workload.ports.get('shop')).toEqual(['80:80/tcp'])
@@ -201,5 +210,6 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   expect([workload.kernels.at(-1), workload.revoked]).toEqual([KERNEL, [two.id]])
   await say('backup resume')
   await time.until(() => expect(workload.policies).toEqual(policies))
-  await time.until(async () => expect((await opened.overview()).problems).toEqual([]))
+  const left = [{ message: expect.stringContaining('the policy quorum is not recovered yet') }]
+  await time.until(async () => expect((await opened.overview()).problems).toMatchObject(left))
 })

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Component, defineComponent, type NodeContext, UsageError } from '@mycelium/component'
+import type { ServiceReport } from '@mycelium/component/core'
 import { PROJECTS_SERVICE } from '@mycelium/compose/component'
 import type { Clock } from '@mycelium/interface'
 import { VOLUMES_SERVICE, type VolumesOfNode } from '@mycelium/storage/component'
@@ -28,6 +29,8 @@ export class Workload {
   readonly kernels: string[] = []
   /** The condition of the one service of each project. */
   condition = 'healthy'
+  /** True while the projects do not answer at their ports yet. */
+  isStarting = false
   /** Is awaited while a test waits for the services of its copy. */
   beforeSettle: () => unknown = () => {}
   /** Why nothing can be erased, if that is so. */
@@ -73,7 +76,11 @@ export class Workload {
       defineComponent({
         name: VOLUMES_SERVICE.name,
         commands: Object.fromEntries(Object.keys(handlers).map((name) => [name, command])),
-        load: async () => (context) => ({ handlers, provides: this.#volumesAt(context) }),
+        load: async () => (context) => ({
+          handlers,
+          provides: this.#volumesAt(context),
+          survey: async () => this.#survey(),
+        }),
       }),
       this.#componentOf(VMS_SERVICE.name, (context) => ({ vmDisks: this.#vmsAt(context) })),
       this.#componentOf(PROJECTS_SERVICE.name, (context) => ({
@@ -86,6 +93,13 @@ export class Workload {
     return defineComponent({
       name,
       load: async () => (context) => ({ handlers: {}, provides: provide(context) }),
+    })
+  }
+
+  #survey(): ServiceReport[] {
+    const state = this.isStarting ? 'starting' : 'running'
+    return this.#templates(true).map(({ settings: { name } }) => {
+      return { kind: 'project', name, state, message: '', details: '' }
     })
   }
 
@@ -103,6 +117,7 @@ export class Workload {
       'kv.backup': () => ({ backup: btoa('the state') }),
       'identity.backup': () => ({ backup: btoa('the identity') }),
       'config.show': () => ({ values: [{ key: 'zone', value: 'cellar', source: 'file' }] }),
+      'decisions.list': () => ({ proposals: [] }),
       propose: ({ change }) => {
         const { name, value } = change as Record<'name' | 'value', string>
         this.policies[name] = value

@@ -84,11 +84,11 @@ export const recover: Action = async ([text = ''], options, context, joinBridge)
   await rm(path + BEGUN_SUFFIX, { force: true })
   await tunnel?.handOver()
   await clientOf(STATE_COMMANDS)('kv.restore', { backup }, init)
-  const { network, config } = manifest
+  const { network, config, excluded = [] } = manifest
   const chosen = backups.filter((one) => pending.some(({ id }) => id === one.id))
   const dropsSince = Object.fromEntries(chosen.map(({ name, time }) => [name, time]))
   const restored = pending.map(({ key }) => key)
-  const result = { network, time: last.time, restored, dropsSince, lost, config }
+  const result = { network, time: last.time, restored, dropsSince, lost, excluded, config }
   context.result('mycelium.recover/1', result, () =>
     linesOf(result, manifest.members.find((one) => one.node === node)?.name).map((line) =>
       context.typed(line),
@@ -198,13 +198,14 @@ interface Recovered {
   /** The time of each restored disk's backup. */
   readonly dropsSince: Readonly<Record<string, number>>
   readonly lost: readonly string[]
+  readonly excluded: readonly string[]
   readonly config: Readonly<Record<string, unknown>>
 }
 
 /** @param machine - the name of the former machine whose identity this one has */
 function linesOf(result: Recovered, machine: string | undefined): string[] {
   const chosen = Object.entries(result.dropsSince)
-  const { network, time, restored, lost, config } = result
+  const { network, time, restored, lost, excluded, config } = result
   const settings = Object.entries(config).filter(([key]) => !OWN_SETTINGS.includes(key))
   return [
     `This machine has the identity and the state of ${network.name}, as of ${renderMoment(time)}.`,
@@ -212,6 +213,7 @@ function linesOf(result: Recovered, machine: string | undefined): string[] {
       ? [`In the network, it is called ${machine}, as the machine that made the backup.`]
       : []),
     ...(lost.length > 0 ? [`warning: these had no backup, and are lost: ${lost.join(', ')}`] : []),
+    ...excluded.map((what) => `warning: no backup holds the ${what}, so add it again.`),
     ...chosen.map(
       ([name, since]) =>
         `${name} loses all that was written since its backup of ${renderMoment(since)}.`,

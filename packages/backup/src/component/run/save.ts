@@ -1,7 +1,8 @@
 /** Backs up projects, VMs and volumes, and then the network's own state. */
 import { randomBytes } from 'node:crypto'
 import { NotReadyError } from '@mycelium/component'
-import type { BlockVolume } from '@mycelium/interface'
+import { type BlockVolume, type KeyRange, keyRangeAfter, type RangePage } from '@mycelium/interface'
+import { PROCESS_TABLE_PREFIX } from '@mycelium/processes/component'
 import { renderSize } from '@mycelium/storage/component'
 import { DAY_MS, nightlyPart, withoutFuture } from '../schedule.ts'
 import { bytesAsVolume } from '../../read-only-volume.ts'
@@ -169,10 +170,27 @@ async function saveNetwork(run: Run, subjects: Subject[]): Promise<Saved> {
       values.filter(({ source }) => source !== 'default').map((one) => [one.key, one.value]),
     ),
     policies: { ...run.target.lostPolicies, ...context.trust.policies?.() },
+    excluded: await listExcluded(run),
     members: context.members().map(({ node, name, addresses }) => ({ node, name, addresses })),
   }
   const time = Math.floor(clock.unixMs())
   return await saveDisk(run, bytesAsVolume(state), { name: NETWORK_KEY, manifest, time })
+}
+
+/** The records of what runs from files that no backup holds, by the kind of thing. */
+const EXCLUDED_PREFIXES = { process: PROCESS_TABLE_PREFIX, component: 'config/components/' }
+
+async function listExcluded({ context, signal }: Run): Promise<string[]> {
+  const lists = Object.entries(EXCLUDED_PREFIXES).map(async ([kind, prefix]) => {
+    const names: string[] = []
+    for (let range: KeyRange | undefined = { prefix }; range;) {
+      const { items, more }: RangePage = await context.primary.state.range(range, { signal })
+      names.push(...items.map(({ key }) => `${kind} ${key.slice(prefix.length)}`))
+      range = more ? keyRangeAfter(range, items.at(-1)!.key) : undefined
+    }
+    return names
+  })
+  return (await Promise.all(lists)).flat()
 }
 
 async function saveDisk(
