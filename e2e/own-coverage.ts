@@ -9,6 +9,7 @@ export const OWN_COVERAGE: Readonly<Record<string, '.' | 'component'>> = {
   events: '.',
   https: '.',
   management: '.',
+  membership: '.',
   page: '.',
   vpn: '.',
 }

@@ -58,6 +58,8 @@ export const SMOKE: readonly string[] = packageTests(
   'management/test/component/placement.node',
   'management/test/component/settings.node',
   'management/test/component/upgrades.node',
+  'membership/test/commands.node',
+  'membership/test/revoke.node',
   'nbd/test/server.node',
   'node/test/bin.node',
   'node/test/exec-words.node',
