@@ -1,5 +1,6 @@
 /** The two sources of certificates: the network's CA, and the ACME server of its domain. */
 import type { KeyObject, X509Certificate } from 'node:crypto'
+import { acquireLock } from '@mycelium/component'
 import type { CertificateKind } from '@mycelium/compose'
 import { isInDomain, NAME_LENGTH_MAX } from '@mycelium/compose/component'
 import { pause } from '@mycelium/interface/system'
@@ -7,6 +8,9 @@ import { localNamesOf } from '@mycelium/vms/core'
 import { orderCertificate } from '../acme.ts'
 import type { Context } from './context.ts'
 import { DOMAIN_SECRET, parseSecrets } from './secret.ts'
+
+/** The lock that lets one order at a time use the DNS alias. No project can have its name. */
+export const ALIAS_LOCK = 'https/_alias'
 
 const DAY_MS = 86_400_000
 const LOCAL_LIFETIME_MS = 90 * DAY_MS
@@ -72,9 +76,12 @@ async function acmeServer(context: Context, wanted: Wanted, signal: AbortSignal)
   return {
     server,
     hasIssued: (_, earlier = server) => earlier === server,
-    sign: ({ request }, onLeftRecord) => {
+    sign: async ({ request }, onLeftRecord) => {
+      // All orders prove their names at the alias, and some providers replace its records.
+      await using lock = record.dnsAlias ? await acquireLock(context, ALIAS_LOCK, { signal }) : null
       const secrets = parseSecrets(DOMAIN_SECRET.open(context, record))
-      return orderCertificate({ ...record, ...secrets }, request, { signal, onLeftRecord })
+      const options = { signal: lock?.signal ?? signal, onLeftRecord }
+      return await orderCertificate({ ...record, ...secrets }, request, options)
     },
   }
 }

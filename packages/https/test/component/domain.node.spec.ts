@@ -6,12 +6,14 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
+import { acquireLock } from '@mycelium/component'
 import type { TestNode } from '@mycelium/component/testing'
 import { SiteStore } from '@mycelium/compose/component'
 import { NO_NSD, startZone } from '@mycelium/test-support/nsd'
 import { NO_PEBBLE, type PebbleInit, startPebble } from '@mycelium/test-support/pebble'
 import { scratch } from '@mycelium/test-support/server-process'
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { ALIAS_LOCK } from '../../src/component/issuers.ts'
 import { DOMAIN_SECRET, parseSecrets } from '../../src/component/secret.ts'
 import { DomainStore } from '../../src/component/store.ts'
 import { contextOf, openHttps, SHARED_ADDRESS } from './https-kit.ts'
@@ -204,6 +206,20 @@ describe.skipIf(NO_ZONE)(`the DNS records${NO_ZONE}`, { timeout: 300_000 }, () =
     await once(failing, 'listening')
     dns.server = `127.0.0.1:${failing.address().port}`
     expect(await check()).toEqual([UNRESOLVED])
+  })
+
+  it('lets no other order use the alias while one has its records there', async () => {
+    const attempts: unknown[] = []
+    const onRemoval = async () => {
+      const locked = acquireLock(await contextOf(one), ALIAS_LOCK, { wait: false })
+      attempts.push(await locked.catch((error: unknown) => error))
+    }
+    const records = ['* CNAME home', `home A ${SHARED_ADDRESS}`]
+    const opened = await openZone(records, { dnsAlias: 'home.example.test', onRemoval })
+    const one: TestNode = opened.one
+    await opened.deploy(['shop.example.test'])
+    await opened.check()
+    expect(attempts).toMatchObject([{ code: 'ERR_LEASE_HELD' }])
   })
 
   it('keeps the names of a wildcard resolving while it proves them at an alias', async () => {
