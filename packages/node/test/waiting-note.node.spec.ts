@@ -7,6 +7,10 @@ import { Place } from './commands-kit.ts'
 
 const NOT_READY = '[+] membership: member\n[-] primary: no leader: 2 of 3 needed\nnot ready\n'
 const STARTING = JSON.stringify({ error: { code: 'ERR_NODE_NOT_READY', message: 'starting' } })
+const IN_DISCOVERY = '[-] bootstrap: discovery: start all nodes with --mdns\nnot ready\n'
+const MEMBERS = ['connected', 'away', 'away'].map((state, at) => {
+  return { node: `id${at}`, name: `nuc-${at}`, state, isAuthority: true }
+})
 const REFUSED = JSON.stringify({ error: { code: 'ERR_NODE_USAGE', message: 'no' } })
 
 /**
@@ -20,6 +24,8 @@ async function firstNote(args: readonly string[], checks?: string): Promise<stri
   let isSaid = false
   const server = createServer(({ url = '' }, response) => {
     if (url.startsWith('/readyz')) return checks && response.end(checks)
+    if (url.endsWith('/status') && checks === IN_DISCOVERY)
+      return response.end(JSON.stringify({ members: MEMBERS }))
     if (url.endsWith('/status') && !isSaid) return response.writeHead(503).end(STARTING)
     return void note.promise.then(() => response.writeHead(400).end(REFUSED))
   }).listen(place.path('mycelium.sock'))
@@ -47,6 +53,12 @@ describe.concurrent('a command that has printed nothing for two seconds', () => 
       ['token', 'create'],
       'ok\n',
       'the node to finish "token create"',
+    ],
+    [
+      'names the missing machines instead of the phase of the startup',
+      ['overview'],
+      IN_DISCOVERY,
+      'nuc-1 and nuc-2, which this node cannot reach',
     ],
     ['says so while it polls', ['status', '--wait'], 'ok\n', 'the status of the node'],
     [

@@ -1,5 +1,12 @@
 /** Prints what a command is waiting for, if it has printed nothing else after two seconds. */
-import { ask, type ClientRequest, codeOf, onRequest } from '@mycelium/component'
+import {
+  ask,
+  askCommand,
+  type ClientRequest,
+  codeOf,
+  onRequest,
+  type NodeStatus,
+} from '@mycelium/component'
 
 const SILENCE_MS = 2_000
 /** A request that starts late gets at least this long before the note is printed. */
@@ -63,8 +70,13 @@ export class WaitingNote implements Disposable {
       { method: 'GET', path: '/readyz?verbose' },
       { signal, silenceMs: CHECKS_MS_MAX },
     ).then(
-      ({ text }) => {
+      async ({ text }) => {
         const cause = /^\[-\] (.*)$/m.exec(text)?.[1]
+        // The phase of the startup says little to an owner whose other machines are off.
+        const missing = cause?.startsWith('bootstrap: ')
+          ? await missingMachines(socket, signal)
+          : []
+        if (missing.length > 0) return `${missing.join(' and ')}, which this node cannot reach`
         return cause === undefined ? what : `${what}; the node is not ready: ${cause}`
       },
       (error: unknown) =>
@@ -72,4 +84,15 @@ export class WaitingNote implements Disposable {
     )
     if (!signal.aborted) this.#deps.note(`waiting for ${line}`)
   }
+}
+
+/** Returns the names of the full nodes that are not connected, if the node can tell. */
+async function missingMachines(socket: string, signal: AbortSignal): Promise<string[]> {
+  const status = await askCommand(socket, 'status', {}, { signal, silenceMs: CHECKS_MS_MAX }).catch(
+    () => undefined,
+  )
+  // SAFETY: the node returns what the command declares.
+  const { members = [] } = (status ?? {}) as Partial<NodeStatus>
+  const missing = members.filter(({ isAuthority, state }) => isAuthority && state === 'away')
+  return missing.map(({ node, name = node }) => name)
 }
