@@ -193,6 +193,7 @@ function wordsOf(copy: VolumeView['copies'][number]): string {
     !isReached && 'unreachable',
     isUnchecked && 'not confirmed yet',
     isLeaving && 'leaving',
+    copy.isIndirect && 'no direct connection',
     behind && !isMissing && renderBehind(behind),
   ]
   return words.filter(Boolean).join(', ')

@@ -94,6 +94,8 @@ const view = z.lazy(() =>
         isMissing: z.boolean().optional(),
         /** The node has not confirmed yet that it has the replica's files. */
         isUnchecked: z.boolean().optional(),
+        /** The user's node has no direct connection to it, so no replica uses the native path. */
+        isIndirect: z.boolean().optional(),
         behind: behind.optional(),
         /** How far a replica that is `joining` has got. */
         percent: z.int().optional(),

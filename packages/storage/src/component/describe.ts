@@ -45,7 +45,7 @@ export function describeVolume(
 ): VolumeView {
   const { name, id, copies, dataClass, keys, allow, rules, belongsTo, scrub } = volume
   const { isFilling, rollback, move } = volume
-  const { isUsed, isOpening, dataPath, waitsFor, copied = {} } = use
+  const { isUsed, isOpening, waitsFor, copied = {}, indirect = [] } = use
   const checked = record && replicas.checked({ id, record })
   const users = isUsed && holder !== undefined ? [holder] : []
   const siteDelay = members?.describeDelay([
@@ -65,7 +65,7 @@ export function describeVolume(
     ...(belongsTo !== undefined && { belongsTo }),
     ...(isUsed && { usedOn: holder }),
     ...(isOpening && { isOpening }),
-    dataPath,
+    dataPath: dataPathOf(use, record?.copies ?? []),
     ...(isOnCeph(id) && { engine: engineOf(id), cephNodes: [...ceph.nodes], dataPath: 'rbd' }),
     ...(move && { movesTo: engineOf(move.id) }),
     ...(waitsFor && { waitsFor }),
@@ -78,6 +78,7 @@ export function describeVolume(
       isLeaving: copy.isLeaving,
       ...(copy.finding === 'missing' && { isMissing: true }),
       ...(copy.finding === 'unchecked' && { isUnchecked: true }),
+      ...(indirect.includes(copy.node) && { isIndirect: true }),
       ...(copy.behind && !isInSync(copy) && { behind: copy.behind }),
       ...(copy.state === 'joining' && copy.node in copied && { percent: copied[copy.node] }),
     })),
@@ -96,6 +97,15 @@ export function describeVolume(
   if (rollback && holder === undefined)
     return { ...facts, state: 'waiting', message: 'its users wait for an unfinished rollback' }
   return { ...facts, state, message, ...(state === 'healthy' && judgeSnapshots(volume)) }
+}
+
+/** The native path needs a direct connection to every replica, whatever the engine could do. */
+function dataPathOf(
+  { dataPath, indirect = [] }: PeerResponse<'use'>,
+  copies: readonly { readonly node: string }[],
+): string {
+  const isSlowed = dataPath === 'native' && copies.some(({ node }) => indirect.includes(node))
+  return isSlowed ? 'typescript: a replica has no direct connection' : dataPath
 }
 
 /** Reports the first snapshot that the last scrub could not repair, for as long as it exists. */

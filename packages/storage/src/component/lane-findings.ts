@@ -34,6 +34,12 @@ export class LaneFindings implements Disposable {
     ]
   }
 
+  /** The nodes that are behind a relay, or whose `volumePort` accepts no connection. */
+  get indirectNodes(): string[] {
+    const relayed = this.#context.fabric.peers.filter(({ isRelayed }) => isRelayed)
+    return [...relayed.map(({ peer }) => peer), ...this.failures.lasting.map(({ node }) => node)]
+  }
+
   [Symbol.dispose](): void {
     this.failures[Symbol.dispose]()
   }

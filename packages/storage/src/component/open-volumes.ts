@@ -19,6 +19,8 @@ const CLOSE_MS = { maintenance: 200, use: 5_000 }
 interface OpenVolumesDeps {
   readonly logger: Logger
   readonly engine: NodeEngine
+  /** Returns the nodes to which the native data path gets no connection. */
+  readonly indirectNodes?: () => readonly string[]
 }
 
 export interface InUse extends AsyncDisposable {
@@ -58,6 +60,7 @@ export class OpenVolumes implements AsyncDisposable {
     const isUsed = leased?.lease !== undefined && !leased.signal.aborted
     const path = this.#deps.engine.dataPath
     const dataPath = path.kind === 'native' ? path.kind : `${path.kind}: ${path.reason}`
+    const indirect = [...(this.#deps.indirectNodes?.() ?? [])]
     const isOpening = isUsed && !leased.isOpen
     return {
       isUsed,
@@ -66,6 +69,7 @@ export class OpenVolumes implements AsyncDisposable {
       ...(isOpening && { isOpening }),
       ...(waitsFor && { waitsFor }),
       ...(copied && { copied }),
+      ...(isUsed && indirect.length > 0 && { indirect }),
     }
   }
 

@@ -52,6 +52,8 @@ const use = z.object({
   isUsed: z.boolean(),
   isOpening: z.boolean().optional(),
   dataPath: z.string(),
+  /** The nodes that the user's node reaches only through a relay, or not at `volumePort`. */
+  indirect: z.array(z.string()).optional(),
   waitsFor: waitReason.optional(),
   /** The percentage that the latest catch-up of each node's replica has reached. */
   copied: z.record(z.string(), z.int()).optional(),

@@ -100,11 +100,16 @@ export class VolumeManager implements AsyncDisposable {
       },
     )
     await engine.start()
-    return new VolumeManager({ ...context, engine, ceph }, channels, config)
+    const indirectNodes = (): string[] => findings.indirectNodes
+    return new VolumeManager({ ...context, engine, ceph, indirectNodes }, channels, config)
   }
 
   private constructor(
-    context: VolumeManagerDeps & { readonly engine: EmbeddedEngine; readonly ceph: CephAccess },
+    context: VolumeManagerDeps & {
+      readonly engine: EmbeddedEngine
+      readonly ceph: CephAccess
+      readonly indirectNodes: () => string[]
+    },
     guarded: GuardedChannels,
     config: VolumesConfig,
   ) {
