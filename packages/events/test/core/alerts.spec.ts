@@ -150,7 +150,10 @@ it('tells of a lack of protection that outlasts the failure which has hidden it'
   ]
   const told = ['begun project/a#degraded', 'ended project/a#degraded']
   expect(playPeriods([failed], [alone], [])).toEqual(told)
-  expect(playPeriods([failed], ...lasting([alone]))).toEqual([...told, 'begun project/a#unprotected'])
+  expect(playPeriods([failed], ...lasting([alone]))).toEqual([
+    ...told,
+    'begun project/a#unprotected',
+  ])
 })
 
 it('tells once of a start that keeps clients out and is then called a failure', () => {
