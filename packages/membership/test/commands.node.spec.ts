@@ -1,9 +1,11 @@
 /** The commands with which a node creates, joins and leaves a network, and keeps its identity. */
 import { globSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { LanAnswer } from '@mycelium/fabric'
+import { parseJoinCode } from '@mycelium/identity'
 import { expect, it } from 'vitest'
 import { MEMBERSHIP_WORDS } from '../src/component/words.ts'
-import { tokenForCode } from '../src/redeem-code.ts'
+import { redeemAtAny, tokenForCode } from '../src/redeem-code.ts'
 import { createFounder, Machine } from './machine.ts'
 
 it('creates a network, and rotates its keys', async () => {
@@ -49,6 +51,26 @@ it('admits a machine with a code, which works only once', async () => {
   await expect(redeem(late, { at })).rejects.toMatchObject({ name: 'JoinCodeError' })
   await expect(late.call('join', { token })).rejects.toMatchObject({ name: 'JoinError' })
   await expect(late.say(`join ${token}`)).rejects.toThrow('must not be an argument')
+})
+
+it('tries the machines that answer for a code, and says if there are none', async () => {
+  const founder = await createFounder()
+  const answer = { name: 'code', peer: 'founder', host: '127.0.0.1', port: await founder.start() }
+  const code = parseJoinCode(await founder.say('code create'))
+  const redeem = (...answers: LanAnswer[]) =>
+    redeemAtAny(code, answers, new AbortController().signal)
+  await expect(redeem()).rejects.toThrow('no machine on this LAN answers')
+  await new Machine().call('join', { token: await redeem(answer) })
+  await expect(redeem(answer, answer)).rejects.toMatchObject({ name: 'JoinCodeError' })
+})
+
+it('lets only a member rejoin', async () => {
+  const machine = new Machine()
+  const file = join(machine.folder, 'token')
+  writeFileSync(file, 'myc1_token', { mode: 0o600 })
+  await expect(machine.say(`rejoin --token-file ${file}`)).rejects.toMatchObject({
+    name: 'NotMemberError',
+  })
 })
 
 it('leaves with the only copy of something only when forced', async () => {

@@ -31,8 +31,10 @@ it('warns at once if restic is not installed', async () => {
   vi.stubEnv('PATH', newFolder())
   onTestFinished(() => void vi.unstubAllEnvs())
   expect(await setUp()).toContain('restic is not installed on this machine')
-  const { stderr } = await run(`backup to ${folder} -o json`)
-  expect(stderr).toMatch(/^warning: restic is not installed.*apt-get install restic\nopening/)
+  const { stdout, stderr } = await run(`backup to ${folder}`)
+  expect(stderr + stdout).toMatch(
+    /^warning: restic is not installed.*apt-get install restic\nopening/,
+  )
 })
 
 it('backs up at once and at night, goes on after a failure, and tests the result', async () => {

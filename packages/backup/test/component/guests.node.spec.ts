@@ -137,8 +137,10 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   workload.ports.set('shop', ['80:80/tcp'])
   workload.policies = { ...policies, membership: 'quorum' }
   const { state } = await one.contextWith<StateService>([STATE_SERVICE.name])
-  for (const key of [`${PROCESS_TABLE_PREFIX}counter`, 'config/components/wiki'])
-    await state.put(key, new Uint8Array(1))
+  const success = [`${PROCESS_TABLE_PREFIX}counter`, 'config/components/wiki'].map(
+    (key) => ({ type: 'put', key, value: new Uint8Array(1) }) as const,
+  )
+  await state.transact({ compare: [], success })
   await setUp()
   await say('backup run')
   workload.policies = {}
@@ -198,7 +200,10 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   expect(broken?.retryAt).toBeLessThanOrEqual(opened.clock.unixMs())
   await time.until(() => expect([has('data', 'data'), has('shop', 'shop')]).toEqual([true, true]))
   await time.until(() => expect(problemsOf(one)).not.toContain('no machine has room'))
-  expect(problemsOf(one)).toContain('shop is not recovered yet. To do: wait')
+  const waits = 'shop is not recovered yet. To do: wait'
+  await time.until(() => expect(problemsOf(one)).toContain(waits))
+  await time.pass(20_000)
+  expect(problemsOf(one)).toContain(waits)
   workload.isStarting = false
   await time.until(() => expect(problemsOf(one)).toContain('the recovery is complete'))
   expect(problemsOf(one)).toContain('backup resume')

@@ -54,6 +54,12 @@ const RESERVE_BYTES = 4 * 2 ** 20
 
 export type VolumeManagerDeps = NodeContext & NodeLinks & StateService
 
+type StartedDeps = VolumeManagerDeps & {
+  readonly engine: EmbeddedEngine
+  readonly ceph: CephAccess
+  readonly indirectNodes: () => string[]
+}
+
 /** Wires a node's storage engine to its command handlers, RPC and background loops. */
 export class VolumeManager implements AsyncDisposable {
   readonly handlers: Handlers
@@ -104,15 +110,7 @@ export class VolumeManager implements AsyncDisposable {
     return new VolumeManager({ ...context, engine, ceph, indirectNodes }, channels, config)
   }
 
-  private constructor(
-    context: VolumeManagerDeps & {
-      readonly engine: EmbeddedEngine
-      readonly ceph: CephAccess
-      readonly indirectNodes: () => string[]
-    },
-    guarded: GuardedChannels,
-    config: VolumesConfig,
-  ) {
+  private constructor(context: StartedDeps, guarded: GuardedChannels, config: VolumesConfig) {
     const { engine, logger } = context
     const { signal } = this.#stop
     const self = context.fabric.nodeId
