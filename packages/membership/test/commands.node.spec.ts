@@ -55,7 +55,12 @@ it('admits a machine with a code, which works only once', async () => {
 
 it('tries the machines that answer for a code, and says if there are none', async () => {
   const founder = await createFounder()
-  const answer = { name: 'code', peer: 'founder', host: '127.0.0.1', port: await founder.start() }
+  const answer = {
+    name: 'code',
+    peer: 'founder' as LanAnswer['peer'],
+    host: '127.0.0.1',
+    port: await founder.start(),
+  }
   const code = parseJoinCode(await founder.say('code create'))
   const redeem = (...answers: LanAnswer[]) =>
     redeemAtAny(code, answers, new AbortController().signal)
