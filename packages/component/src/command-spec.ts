@@ -29,6 +29,8 @@ export interface CommandSpec {
    * is logged only by its code. Every built-in command that is audited declares them.
    */
   readonly auditedFields?: readonly string[]
+  /** Further audited fields, which are URLs. They are recorded without a login and a query. */
+  readonly auditedUrls?: readonly string[]
   /**
    * If true, the handler gets a {@link Conversation} and callers use `converse`.
    * @default false

@@ -183,6 +183,7 @@ export const BACKUP_COMMANDS = {
   'backup.to': {
     ...ADMINISTRATION,
     summary: 'Back everything up each night, to a directory, S3, WebDAV or across a bridge',
+    auditedUrls: ['url'],
     input: z.lazy(() =>
       settings.unwrap().partial().extend({
         url,

@@ -5,6 +5,7 @@ import type { Conversation, HandlerOptions } from '../command-spec.ts'
 import type { CommandTracer, TracedCommand } from '../command-tracer.ts'
 import type { Component } from '../component.ts'
 import type { AccessRule } from '../core/access-rule.ts'
+import { auditedUrl } from '../core/audited-url.ts'
 import type { NodeNames } from '../core/node-names.ts'
 import { codeOf, ForbiddenError, UsageError } from '../errors.ts'
 import type { Actor, ActorOptions, Admission, RemoteCaller } from '../remote-caller.ts'
@@ -139,10 +140,11 @@ function refuse(
 
 /** Returns the audited fields of a command's input, and for whom it runs. */
 function detailOf(dispatcher: Dispatcher, { name, input }: NodeCommand, actor?: Actor): Detail {
-  const { auditedFields = [] } = dispatcher.command(name).spec
+  const { auditedFields = [], auditedUrls = [] } = dispatcher.command(name).spec
   const { name: caller, target, namespace } = actor ?? {}
   const fields = [
     ...Object.entries(input).filter(([key]) => auditedFields.includes(key)),
+    ...auditedUrls.map((key) => [key, auditedUrl(input[key])] as const),
     ...Object.entries({ caller, target, namespace }).filter(([, value]) => value),
   ]
   return Object.fromEntries(

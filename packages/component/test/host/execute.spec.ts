@@ -11,10 +11,19 @@ const COMMAND = {
   authority: 'admin',
   where: 'daemon',
   access: { role: 'read', on: 'network' },
-  input: z.object({ name: z.unknown().optional(), secret: z.string().optional() }),
+  input: z.object({
+    name: z.unknown().optional(),
+    secret: z.string().optional(),
+    url: z.string().optional(),
+  }),
   output: z.unknown(),
 } as const
-const AUDITED = { ...COMMAND, isAudited: true, auditedFields: ['name'] } as const
+const AUDITED = {
+  ...COMMAND,
+  isAudited: true,
+  auditedFields: ['name'],
+  auditedUrls: ['url'],
+} as const
 
 function forbid(): never {
   throw new ForbiddenError('no')
@@ -100,6 +109,12 @@ it("sums a flood of changes, and hides neither other commands nor the owner's", 
     { event: 'command:safe-knock', detail: { caller: 'eve' }, reason: 'the last of 5' },
     { event: 'command:safe-ring', detail: { caller: 'eve', name: 'back' } },
   ])
+})
+
+it('audits a URL without its login', async () => {
+  const { node } = await open()
+  await node.call('safe.knock', { url: 'davs://ann:made-up@nas/votes' })
+  expect(node.audit).toMatchObject([{ detail: { url: 'davs://nas/votes' } }])
 })
 
 it('audits a structured field as JSON', async () => {

@@ -49,6 +49,7 @@ export const SHARE_COMMANDS = {
   'share.add': {
     ...CHANGE,
     summary: 'Add an NFS or SMB share that projects can mount',
+    auditedUrls: ['url'],
     access: { role: 'admin', on: 'network' },
     input: z.lazy(() =>
       z.object({

@@ -42,7 +42,7 @@ export const UPDATE_COMMANDS = {
     summary: 'Set the window in which a project is updated',
     access: { role: 'operate', on: { field: 'name' } },
     authority: 'operate',
-    auditedFields: ['name', 'part'],
+    auditedFields: ['name', 'part', 'window'],
     /** With `network`, the project follows the network's window again. */
     input: z.lazy(() =>
       z.object({ name, part, window: z.union([wantedWindow, z.enum(['off', 'network'])]) }),
@@ -54,7 +54,7 @@ export const UPDATE_COMMANDS = {
     summary: 'Set the window for all projects that have none of their own',
     access: { role: 'admin', on: 'network' },
     authority: 'admin',
-    auditedFields: ['part'],
+    auditedFields: ['part', 'window'],
     input: z.lazy(() => z.object({ part, window: z.union([wantedWindow, z.literal('off')]) })),
     output: scheduled,
   },

@@ -109,7 +109,7 @@ export const MACHINE_COMMANDS = {
     ...CHANGE,
     summary: 'Drain and reboot machines, one at a time',
     access: { role: 'admin', on: 'network' },
-    auditedFields: ['node', 'accept', 'isPlan'],
+    auditedFields: ['node', 'window', 'accept', 'isPlan'],
     /**
      * Without `node`, it concerns all full and light nodes. With `window`, each reboots in that
      * time of day whenever its system asks for it.

@@ -16,8 +16,8 @@ export const witnessView = z.lazy(() =>
 export type WitnessView = z.output<typeof witnessView>
 
 /**
- * The witness commands. A mistyped URL may hold a password. So the strings are not audited, and
- * handlers validate them, because a schema error could reveal them.
+ * The witness commands. A mistyped URL may hold a password. So handlers validate the strings,
+ * because a schema error could reveal them.
  */
 export const PLACE_COMMANDS = {
   'place.add': {
@@ -26,6 +26,7 @@ export const PLACE_COMMANDS = {
     where: 'daemon',
     isAudited: true,
     auditedFields: [],
+    auditedUrls: ['url'],
     waitsFor: 'both machines to test the witness',
     silenceMs: 2 * RACE_MS_MAX,
     input: z.lazy(() =>
@@ -58,6 +59,7 @@ export const PLACE_COMMANDS = {
     where: 'daemon',
     isAudited: true,
     auditedFields: [],
+    auditedUrls: ['place'],
     silenceMs: 60_000,
     input: z.lazy(() => z.object({ place: z.string() })),
     output: z.lazy(() => z.object({ place: witnessView })),

@@ -124,8 +124,9 @@ class ApiServer implements TaskApiListener {
       this.#exchanges.add((exchange = { client, namespace, ended }))
       await route({ ...this.#parts, request, response, namespace, signal: ended.signal })
     } catch (error) {
-      if (!socket.destroyed)
-        this.#fail(response, ended.signal.aborted ? ended.signal.reason : error)
+      const cause: unknown = ended.signal.aborted ? ended.signal.reason : error
+      if (codeOf(cause) === ForbiddenError.kind.code) this.#auditRefusal(client, cause)
+      if (!socket.destroyed) this.#fail(response, cause)
     } finally {
       socket.off('close', end)
       request.resume()
@@ -140,6 +141,14 @@ class ApiServer implements TaskApiListener {
     const [namespace, name] = [this.#grants.namespaceOf(caller), granteeOf(caller)]
     if (namespace !== undefined) return namespace
     throw new ForbiddenError(`${name} may not submit tasks. To do: mycelium task grant ${name}`)
+  }
+
+  #auditRefusal(address: string, error: unknown): void {
+    const known = this.#init.callerAt(address)
+    const caller = known ? `guest ${granteeOf(known)}` : '(unknown guests)'
+    const reason = `refused: ${messageOf(error)}`
+    const entry = { event: 'tasks:request', address, reason, detail: { caller } }
+    this.#parts.context.auditRefusal?.(caller, entry)
   }
 
   #endRevoked(): void {
