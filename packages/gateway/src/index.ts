@@ -101,6 +101,7 @@ export {
 } from './edge-path.ts'
 export type { TunnelTarget } from './core/tunnel-filter.ts'
 export { type Tunnel, type TunnelInit, type TunnelSegment, withTunnel } from './tunnel-segment.ts'
+export { connectAsGuest } from './guest-connection.ts'
 export { PASST_GID, VMS_MAX } from './constants.ts'
 export { type NameServiceInit, withNames } from './name-service.ts'
 export { type ProxyArpSegment, withProxyArp } from './proxy-arp.ts'

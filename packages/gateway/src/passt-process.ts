@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, existsSync, readFileSync } from 'node:fs'
+import { closeSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import type { Clock, Logger } from '@mycelium/interface'
 import { batchOf, type FrameBatch, framesIn } from './core/frame-batch.ts'
@@ -9,8 +9,8 @@ import { addMissingAck } from './core/passt-acks.ts'
 import { PasstFins } from './core/passt-fins.ts'
 import { PasstHalfClose } from './core/passt-half-close.ts'
 import { PasstHandshakes } from './core/passt-handshakes.ts'
-import { runAsArguments } from './core/passt-user.ts'
 import { Switchboard, SWITCHED_PORT } from './core/switchboard.ts'
+import { passtUserArguments } from './guest-connection.ts'
 import { PasstSocket } from './passt-socket.ts'
 import type { LeadPort, PasstGuest, PasstInit, PasstLine } from './passt-types.ts'
 import { PasstWatchdog } from './passt-watchdog.ts'
@@ -21,8 +21,6 @@ const RETRY_MS = 1_000
 /** How often the FINs that are held or unacknowledged are looked at. */
 const RELEASE_INTERVAL_MS = 50
 const STDERR_BYTES_MAX = 4_096
-/** It is missing where the kernel has no user namespaces, without which passt does not run. */
-const GID_MAP = '/proc/self/gid_map'
 
 export interface PasstProcessDeps {
   readonly clock: Clock
@@ -73,9 +71,8 @@ export class PasstProcess {
     const [router = '', prefixLength = ''] = gateway.address.split('/')
     this.#introduction = arpFrame('request', guest, { address: router })
     this.#switchboard = new Switchboard(router)
-    const mayChangeGroup = process.geteuid?.() === 0 && existsSync(GID_MAP)
     this.#args = [
-      ...(mayChangeGroup ? runAsArguments(readFileSync(GID_MAP, 'utf8')) : []),
+      ...passtUserArguments(),
       ...['--foreground', '--fd', '3', '--ipv4-only', '--no-dhcp'],
       // passt leads its gateway's address to this machine's loopback, which guests must not reach.
       ...(guest.loopbackAt

@@ -28,6 +28,7 @@ export { VMS_SERVICE } from './component/service.ts'
 export {
   ChannelStream,
   checkGuestPath,
+  connectAsGuest,
   gatewaySubnetOverlapping,
   LAN_COMMANDS,
   NETWORK_ADDRESS_SERVICE,

@@ -1,14 +1,13 @@
 /** Connects git in its sandbox to one server, if the guests of the namespace may reach that. */
 import { lookup } from 'node:dns/promises'
-import { once } from 'node:events'
 import { createServer } from 'node:http'
-import { connect, type Server, type Socket } from 'node:net'
-import { type Duplex, pipeline } from 'node:stream'
+import type { Server, Socket } from 'node:net'
+import { addAbortSignal, type Duplex, pipeline } from 'node:stream'
 import { ForbiddenError, NotReadyError } from '@mycelium/component'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import { NAMESPACES_PREFIX, namespaceStore } from '@mycelium/component/records'
 import { messageOf } from '@mycelium/interface/errors'
-import { placeOfAddress } from '@mycelium/vms'
+import { connectAsGuest, placeOfAddress } from '@mycelium/vms'
 import type { RepositoryAddress } from '../../core/git/address.ts'
 import type { Call } from '../call.ts'
 import type { Context } from '../context.ts'
@@ -55,13 +54,15 @@ export class Relay {
   constructor(listener: Server, { protocol, host, port }: RepositoryAddress, ip: string) {
     this.#listener = listener
     const pass = async (client: Duplex, greeting: string): Promise<void> => {
-      const server = this.#track(connect({ host: ip, port, allowHalfOpen: true }))
-      client.once('close', () => server.destroy())
+      const closed = new AbortController()
+      client.once('close', () => closed.abort())
       try {
-        await once(server, 'connect')
+        const server = this.#track(await connectAsGuest({ ip, port }, closed))
+        addAbortSignal(closed.signal, server)
         client.write(greeting)
         pipeline(client, server, client, () => {})
       } catch (error) {
+        if (closed.signal.aborted) return
         this.problem = `${host} cannot be reached: ${messageOf(error)}`
         client.destroy()
       }
