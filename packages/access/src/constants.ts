@@ -12,6 +12,8 @@ export const KEYS_MAX = 256
 export const GRANTS_MAX = 16
 /** The most keys and logins of one person, so that nobody can use up those of the network. */
 export const KEYS_OF_PERSON_MAX = 16
+/** The most delegations of one person, for the same reason. */
+export const DELEGATIONS_OF_PERSON_MAX = 64
 
 /** How long an invitation is valid. */
 export const INVITATION_SECONDS = 86_400

@@ -42,6 +42,14 @@ interface Identity {
   readonly grantsIn: (accounts: Accounts) => Grants
 }
 
+/** @throws {NotReadyError} if the owner lets nobody in while the node reaches no majority */
+export function checkStaleLogins({ staleLogins = true }: Pick<Context, 'staleLogins'>): void {
+  if (staleLogins) return
+  throw new NotReadyError('this node reaches no majority, and the setting staleLogins is off', {
+    fix: 'try another node, or run the command on this one',
+  })
+}
+
 /** The caller of one request. */
 export class Caller implements RemoteCaller {
   readonly name: string
@@ -112,7 +120,9 @@ export class Caller implements RemoteCaller {
   }
 
   #checkMajority({ role }: AccessRule): void {
-    if (!this.isStale || role === 'read') return
+    if (!this.isStale) return
+    checkStaleLogins(this.#deps)
+    if (role === 'read') return
     throw new NotReadyError('this node reaches no majority, so it only lets remote callers read', {
       fix: 'try again, which asks another node first',
     })

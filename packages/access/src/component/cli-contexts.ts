@@ -70,10 +70,12 @@ export const login: Action<LoginOptions> = async (options, context) => {
 export const logout: Action = async (options, context) => {
   const { loginContext: name } = options
   if (name === undefined) throw new UsageError('no context is in use: give --context')
-  await runCommand('access.logout', {}, options, context).catch((error: unknown) => {
+  const ended = await runCommand('access.logout', {}, options, context).catch((error: unknown) => {
     // A key that is refused has been revoked already.
     if (codeOf(error) !== 'ERR_NODE_FORBIDDEN') throw error
   })
+  if (ended?.delegations)
+    context.note(`These delegations have ended: ${ended.delegations.join(', ')}.`)
   return await remove({ ...options, name }, context)
 }
 

@@ -60,9 +60,9 @@ export const addAccess: AddCommand = (program, act) => {
     table: {
       head: ['KEY', 'KIND', 'EXPIRES', 'GRANTS'],
       rows: ({ keys }) =>
-        keys.map(({ name, kind, expiresAtMs, grants }) => {
+        keys.map(({ name, kind, expiresAtMs, grants, endsWith }) => {
           const expiry = expiresAtMs === undefined ? 'never' : new Date(expiresAtMs).toISOString()
-          return [name, kind, expiry, grants.join(', ')]
+          return [name, endsWith ? `${kind} of ${endsWith}` : kind, expiry, grants.join(', ')]
         }),
     },
   })
@@ -110,7 +110,9 @@ function changing(noun: string, outcome: string) {
   return {
     arguments: { name: ['<name>', `name of the ${noun}`] },
     value: (_: unknown, { name }: Named) => ({ name }),
-    sentence: (_: unknown, { name }: Named) => `The ${noun} ${name} is ${outcome}.`,
+    sentence: ({ delegations }: { readonly delegations?: string[] }, { name }: Named) =>
+      `The ${noun} ${name} is ${outcome}.` +
+      (delegations ? ` These delegations have ended: ${delegations.join(', ')}.` : ''),
   } as const
 }
 

@@ -32,6 +32,9 @@ const issued = z.lazy(() =>
   z.object({ name: z.string(), token: z.string(), secret: z.string(), ca: z.string() }),
 )
 
+/** `delegations` names those that have ended with a person or a key. */
+const revoked = z.lazy(() => z.object({ delegations: texts.optional() }))
+
 const authority = z.lazy(() =>
   z.object({
     name: z.string(),
@@ -92,7 +95,12 @@ export const ACCESS_COMMANDS = {
     output: issued,
   },
   'person.set': { ...ADMIN, summary: "Replace a person's grants", input: granted },
-  'person.remove': { ...ADMIN, summary: 'Remove a person with all logins and keys', input: named },
+  'person.remove': {
+    ...ADMIN,
+    summary: 'Remove a person with all logins and keys',
+    input: named,
+    output: revoked,
+  },
   'person.list': {
     ...READ,
     summary: 'List the people and their grants',
@@ -114,18 +122,24 @@ export const ACCESS_COMMANDS = {
   },
   'key.remove': {
     ...CHANGE,
-    summary: 'Revoke an API key, a login or an invitation',
+    summary: 'Revoke an API key, a login, an invitation or a delegation',
     access: ANYONE,
     input: z.lazy(() =>
-      z.object({ name: z.string().regex(/^[a-z0-9/.-]{1,65}$/, 'is not the name of a key') }),
+      z.object({ name: z.string().regex(/^[a-z0-9/.-]{1,128}$/, 'is not the name of a key') }),
     ),
+    output: revoked,
   },
   'key.list': {
     ...READ,
-    summary: 'List API keys, logins and invitations',
+    summary: 'List API keys, logins, invitations and delegations',
     access: ANYONE,
     output: z.lazy(() => {
-      const key = holder.unwrap().extend({ kind: z.string(), expiresAtMs: z.int().optional() })
+      const key = holder.unwrap().extend({
+        kind: z.string(),
+        expiresAtMs: z.int().optional(),
+        /** For a delegation: the login, API key or person with which it ends. */
+        endsWith: z.string().optional(),
+      })
       return z.object({ keys: z.array(key) })
     }),
   },
@@ -178,6 +192,7 @@ export const ACCESS_COMMANDS = {
     summary: 'Revoke this login, and remove its context',
     access: SELF,
     input: nothing,
+    output: revoked,
   },
   'access.whoami': { ...READ, summary: 'Show your name and grants', access: SELF, output: holder },
 } as const satisfies CommandSpecs

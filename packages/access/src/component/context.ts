@@ -6,4 +6,6 @@ import type { AccessStore } from './store.ts'
 export interface Context extends NodeContext, StateService {
   readonly store: AccessStore
   readonly contents: NamespaceContents
+  /** The setting of that name. @default true */
+  readonly staleLogins?: boolean
 }

@@ -23,9 +23,10 @@ const LOOPBACK = ['/ip4/127.0.0.1']
 /** Creates the running component, with its command handlers and its listener. */
 export function createAccess(
   node: NodeContext & StateService,
-  { accessPort }: ConfigOf<typeof ACCESS_SHAPE>,
+  { accessPort, staleLogins }: ConfigOf<typeof ACCESS_SHAPE>,
 ): Providing<Commands, AccessContext> {
-  const context = { ...node, store: new AccessStore(node), contents: new NamespaceContents(node) }
+  const [store, contents] = [new AccessStore(node), new NamespaceContents(node)]
+  const context = { ...node, store, contents, staleLogins }
   const keys = new KeyAuthenticator(context)
   const access = servicesOf(context, keys)
   const reconciler = new Reconciler({ ...context, keys, access }, accessPort)

@@ -69,6 +69,7 @@ export class SshKeys {
         )
       if (others.some((key) => key.name === name))
         throw new ConflictError(`there is a key ${name} already`)
+      if (others.length < now.keys.length) return {}
       return { keys: [...others, { name, kind: 'login', hash: fingerprint, person }] }
     }, options)
     return { name, fingerprint }

@@ -24,12 +24,22 @@ export interface Device {
   readonly address: string
 }
 
+/** The right of work to act later for a person or a key. It is stored in what it ends with. */
+export interface Delegation {
+  /** A random id, which the record of the work has too. */
+  readonly id: string
+  /** It is unique in the network, such as `follow.shop`. */
+  readonly purpose: string
+}
+
 export interface Person {
   readonly name: string
   readonly grants: readonly string[]
   readonly password?: StoredPassword | undefined
   readonly passkeys?: readonly Passkey[] | undefined
   readonly devices?: readonly Device[] | undefined
+  /** Those of work that an earlier release has begun, by a login that it did not record. */
+  readonly delegations?: readonly Delegation[] | undefined
 }
 
 export interface Key {
@@ -44,6 +54,7 @@ export interface Key {
   /** The most that an API key may do. */
   readonly grants?: readonly string[] | undefined
   readonly expiresAtMs?: number | undefined
+  readonly delegations?: readonly Delegation[] | undefined
 }
 
 /** A credential that a new CA has ended. */

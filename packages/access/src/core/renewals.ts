@@ -11,7 +11,8 @@ const isOfCommandLine = (key: Key): boolean =>
 
 /**
  * Ends the keys and passwords that their holders send to a server. Whoever has had the key of the
- * CA may have collected them. SSH keys, passkeys and devices never leave their holders.
+ * CA may have collected them. SSH keys, passkeys and devices never leave their holders. A
+ * delegation whose login is unknown may come from such a key.
  */
 export function withoutSharedSecrets(accounts: Accounts): Accounts {
   const { people, keys, renewals: earlier = [] } = accounts
@@ -29,7 +30,7 @@ export function withoutSharedSecrets(accounts: Accounts): Accounts {
   )
   return {
     ...accounts,
-    people: people.map((person) => ({ ...person, password: undefined })),
+    people: people.map((person) => ({ ...person, password: undefined, delegations: undefined })),
     keys: keys.filter(isSshKey),
     renewals: [...earlier, ...ofPeople, ...ofKeys],
   }

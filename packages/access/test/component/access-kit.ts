@@ -42,10 +42,10 @@ export function accessWith(change: (context: NodeContext & SharedState) => objec
 
 export async function openAccess(
   nodes: readonly TestNodeType[] = ['full', 'full'],
-  { components = [accessComponent], accessPort = 0 } = {},
+  { components = [accessComponent], accessPort = 0, staleLogins = true } = {},
 ) {
   const clock = createVirtualClock()
-  const init = { components, nodes, settings: { accessPort } }
+  const init = { components, nodes, settings: { accessPort, staleLogins } }
   const network = await createTestNetwork({ clock }, init)
   onTestFinished(() => network[Symbol.asyncDispose]())
   const [one, two] = network.nodes as [TestNode, TestNode]

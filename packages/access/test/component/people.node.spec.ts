@@ -73,6 +73,17 @@ it('a node that is cut off lets known callers read, and nothing else', async () 
   await expect(callWith(two, 'x'.repeat(43), 'access.whoami')).rejects.toThrow('cannot check')
 })
 
+it('a node that is cut off lets nobody in if staleLogins is off', async () => {
+  const { two, logIn } = await openAccess(undefined, { staleLogins: false })
+  const ann = await logIn('ann', 'network=admin')
+  await callWith(two, ann, 'access.whoami')
+  const logins = await (await contextOf(two)).access.logins()
+  two.disconnect()
+  await expect(callWith(two, ann, 'access.whoami')).rejects.toThrow('staleLogins is off')
+  const login = logins.byPassword({ name: 'ann', password: 'made-up' }, { address: ADDRESS })
+  await expect(login).rejects.toThrow('staleLogins is off')
+})
+
 it('a light node manages nobody', async () => {
   const { two } = await openAccess(['full', 'light'])
   await expect(two.call('person.add', ANN)).rejects.toThrow('only full nodes manage access')

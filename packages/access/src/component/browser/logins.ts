@@ -6,6 +6,7 @@ import { BROWSER_SECONDS, INVITATION_SECONDS, PASSKEYS_MAX } from '../../constan
 import { type Accounts, type Passkey, type Person, validKeys } from '../../core/accounts.ts'
 import { isBrowserOf, withBrowser, withPerson } from '../../core/browser-keys.ts'
 import { keyOf } from '../authentication.ts'
+import { checkStaleLogins } from '../caller.ts'
 import type { Context } from '../context.ts'
 import type { NetworkAuthority } from '../network-ca.ts'
 import { personIn } from '../find-person.ts'
@@ -112,6 +113,7 @@ export class BrowserLogins {
     const { name } = given
     return this.#attempts.run({ ...client, name }, async () => {
       const current = await store.tryRead()
+      if (current === undefined) checkStaleLogins(this.#context)
       const confirm = await this.#checkPassword(given, current ?? store.cached)
       const login = { ...client, name, by: 'password', isStale: current === undefined }
       return await this.#admit(login, (now) => confirm(now) && now)
@@ -146,6 +148,7 @@ export class BrowserLogins {
     }
     return this.#attempts.run(client, async () => {
       const current = await store.tryRead()
+      if (current === undefined) checkStaleLogins(this.#context)
       const { name, challenge } = signerIn(current ?? store.cached)
       const isOpen = clock.now() < (this.#challenges.get(challenge)?.expiresAt ?? -Infinity)
       this.#challenges.delete(challenge)

@@ -1,12 +1,14 @@
 import { type ActorOptions, ConflictError, ForbiddenError, UsageError } from '@mycelium/component'
 import { type Accounts, callerNameOf, grantsOf, type Key } from '../../core/accounts.ts'
 import { isBrowser } from '../../core/browser-keys.ts'
+import { withDelegation } from '../../core/delegations.ts'
 import { formatGrants, hasRole, parseGrants } from '../../core/grants.ts'
 import type { HandlersOf } from '../commands.ts'
 import type { Context } from '../context.ts'
-import { managedKeys, ownKey } from '../own-keys.ts'
+import { managedDelegations, managedKeys, ownKey } from '../own-keys.ts'
 import { hashOf, newSecret } from '../tokens.ts'
 import { checkScopes, issue, type IssueDeps } from './issue.ts'
+import { revoke } from './revoke.ts'
 
 /** Returns the handlers of the `key` commands. */
 export function keyHandlers(deps: IssueDeps): HandlersOf<'key'> {
@@ -25,25 +27,32 @@ export function keyHandlers(deps: IssueDeps): HandlersOf<'key'> {
       }
       return await issue(deps, { name, ttlSeconds, add }, options)
     },
-    'key.remove': async ({ name: given }, options) => {
-      await store.change((now) => {
-        const names = managedKeys(deps, now, options).map((key) => key.name)
+    'key.remove': ({ name: given }, options) => {
+      const without = (now: Accounts): Accounts => {
+        const all = [...managedKeys(deps, now, options), ...managedDelegations(deps, now, options)]
         // A person may name a key as in `key create`, without the prefix.
         const person = options.actor && ownKey(deps, now, options).person
-        const name = [given, `${person ?? ''}/${given}`].find((one) => names.includes(one))
-        if (name === undefined)
+        const [found] = [given, `${person ?? ''}/${given}`].flatMap((name) =>
+          all.filter((one) => one.name === name),
+        )
+        if (found === undefined)
           throw new UsageError(`there is no key ${given}: see mycelium key list`)
-        return { keys: now.keys.filter((key) => key.name !== name) }
-      }, options)
-      return {}
+        if ('key' in found) return withDelegation(now, found.purpose)
+        return { ...now, keys: now.keys.filter(({ name }) => name !== found.name) }
+      }
+      return revoke(deps, without, options)
     },
     'key.list': async (_, options) => {
       const now = await store.read(options)
-      const keys = managedKeys(deps, now, options).map((key) => {
+      const viewOf = (key: Key) => {
         const { name, kind, expiresAtMs } = key
         return { name, kind, expiresAtMs, grants: formatGrants(grantsOf(now, key)) }
-      })
-      return { keys }
+      }
+      const delegations = managedDelegations(deps, now, options).map(({ name, key }) => ({
+        ...viewOf(key),
+        ...{ name, kind: 'delegation', endsWith: key.name },
+      }))
+      return { keys: [...managedKeys(deps, now, options).map(viewOf), ...delegations] }
     },
   }
 }
@@ -55,11 +64,13 @@ export function loginHandlers(context: Context): HandlersOf<'access'> {
     name: callerNameOf(key),
     grants: formatGrants(grantsOf(now, key)),
   })
-  const replace = (by: readonly Key[], options: ActorOptions): Promise<void> =>
-    store.change((now) => {
+  const replace = (by: readonly Key[], options: ActorOptions) => {
+    const replaced = (now: Accounts): Accounts => {
       const own = ownKey(context, now, options)
-      return { keys: [...now.keys.filter((key) => key !== own), ...by] }
-    }, options)
+      return { ...now, keys: [...now.keys.filter((key) => key !== own), ...by] }
+    }
+    return revoke(context, replaced, options)
+  }
   return {
     'access.login': async (_, options) => {
       const now = await store.read(options)
@@ -78,9 +89,8 @@ export function loginHandlers(context: Context): HandlersOf<'access'> {
     },
     'access.logout': async (_, options) => {
       // An API key stays valid, because other machines may use it too.
-      if (ownKey(context, await store.read(options), options).kind !== 'api')
-        await replace([], options)
-      return {}
+      const { kind } = ownKey(context, await store.read(options), options)
+      return kind === 'api' ? {} : await replace([], options)
     },
     'access.whoami': async (_, options) => {
       const now = (await store.tryRead()) ?? store.cached

@@ -5,6 +5,7 @@ import type { Accounts, Person } from '../../core/accounts.ts'
 import type { HandlersOf } from '../commands.ts'
 import { personIn } from '../find-person.ts'
 import { checkScopes, issue, type IssueDeps } from './issue.ts'
+import { revoke } from './revoke.ts'
 
 /** Returns the handlers of the `person` commands. */
 export function personHandlers(deps: IssueDeps): HandlersOf<'person'> {
@@ -53,8 +54,7 @@ export function personHandlers(deps: IssueDeps): HandlersOf<'person'> {
         people: peopleWith(now, name).filter((one) => one.name !== name),
         keys: now.keys.filter(({ person }) => person !== name),
       })
-      await store.change(without, options)
-      return {}
+      return await revoke(deps, without, options)
     },
     'person.list': async (_, options) => {
       const { people } = await store.read(options)
