@@ -37,6 +37,8 @@ export class GitServer {
   token: string | undefined
   /** Answers the requests by HTTPS in place of git. */
   intercept: ((response: ServerResponse) => void) | undefined
+  /** The names of the host keys that the SSH server has besides its Ed25519 key. */
+  readonly #moreHostKeys: string[] = []
   readonly #tree = join(this.folder, 'shop')
   readonly #servers: Server[] = []
   readonly #sockets = new Set<Socket>()
@@ -71,6 +73,12 @@ export class GitServer {
     return this.#makeKey(join(this.folder, 'host-key'))
   }
 
+  /** Gives the SSH server a further key, and returns its fingerprint. */
+  addHostKey(type: 'ecdsa' | 'rsa'): string {
+    this.#moreHostKeys.push(`host-key-${type}`)
+    return this.#makeKey(join(this.folder, `host-key-${type}`), type)
+  }
+
   [Symbol.dispose](): void {
     for (const server of this.#servers) server.close()
     for (const socket of this.#sockets) socket.destroy()
@@ -90,7 +98,9 @@ export class GitServer {
     const tls = { key: readFileSync(keyFile), cert: readFileSync(this.certificateFile) }
     const https = createHttpsServer(tls, (...exchange) => void this.#answer(...exchange))
     const ssh = createServer((socket) => {
-      const hostKeys = [readFileSync(join(this.folder, 'host-key'))]
+      const hostKeys = ['host-key', ...this.#moreHostKeys].map((file) =>
+        readFileSync(join(this.folder, file)),
+      )
       new ssh2.Server({ hostKeys }, (client) => this.#serveSsh(client)).injectSocket(socket)
     })
     this.httpsUrl = `https://${host}:${await this.#listen(https, host)}/shop`
@@ -103,9 +113,9 @@ export class GitServer {
     return (server.address() as AddressInfo).port
   }
 
-  #makeKey(file: string): string {
+  #makeKey(file: string, type = 'ed25519'): string {
     rmSync(file, { force: true })
-    execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', file])
+    execFileSync('ssh-keygen', ['-q', '-t', type, '-N', '', '-f', file])
     return execFileSync('ssh-keygen', ['-lf', file], { encoding: 'utf8' }).split(' ')[1] ?? ''
   }
 

@@ -7,6 +7,7 @@ import type { KnownSecret } from '@mycelium/component/core'
 import type { NodeId } from '@mycelium/interface'
 import { freePorts } from '@mycelium/test-support/member-process'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { PROJECTS_PREFIX } from '../../packages/compose/src/component/commands.ts'
 import { COMPONENTS } from '../../packages/node/src/components.ts'
 import { Composition } from '../../packages/node/src/composition.ts'
 import { type Daemon, startDaemon } from '../../packages/node/src/daemon/daemon.ts'
@@ -150,6 +151,22 @@ it('a revoked full node has no secret unnamed, no port and no request left', asy
     const key = `${secret.spec.records}planted-${content}`
     await askCommand(ann.socket, 'probe.put', { key, json: JSON.stringify(sealed) })
   }
+  // The thief has chosen a repository that needs no credential, and so has no secret.
+  const repository = { url: 'https://git.invalid/wiki' }
+  const following = { id: '1', repository, keys: {}, seen: '', setOn: thief }
+  const wiki = {
+    version: 1,
+    name: 'wiki',
+    id: '1',
+    stage: 'new',
+    authority: '',
+    keys: {},
+    following,
+  }
+  await askCommand(ann.socket, 'probe.put', {
+    key: `${PROJECTS_PREFIX}wiki`,
+    json: JSON.stringify(wiki),
+  })
   const { secrets } = JSON.parse(await run(`revoke ${thief} --reason compromised -o json`)) as {
     secrets: KnownSecret[]
   }
@@ -159,6 +176,9 @@ it('a revoked full node has no secret unnamed, no port and no request left', asy
     const named = ann.status.warnings?.filter(({ name }) => name === 'secret-known')
     expect(named?.map(({ subject }) => subject).sort()).toEqual(declared)
   })
+  await eventually(async () =>
+    expect(await run('ps')).toMatch(/wiki gets no new commits: .* is revoked as compromised/),
+  )
   expect((await mycelium('backup', 'run', '--data-dir', place.path('ann'))).stderr).toContain(
     'a compromised node could read the backups',
   )

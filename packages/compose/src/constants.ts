@@ -54,3 +54,6 @@ export const KEPT_OPTION: RegExp =
 /** The paths of the serial devices that a project may use. */
 export const SERIAL_PATH: RegExp =
   /^\/dev\/(?:tty(?:USB|ACM|AMA|S)\d+|serial\d|pts\/\d+|serial\/by-(?:id|path)\/\w[\w.:+@=#-]*)$/
+
+/** The maximum size of a reader's response, which the daemon parses. Large projects have 200 kB. */
+export const RESPONSE_BYTES_MAX = 2_097_152

@@ -120,6 +120,7 @@ export { openSealed, sealForNode } from './sealed.ts'
 export {
   type RecordPlace,
   type RecordRefusal,
+  SIGNED_RECORD_BYTES_MAX,
   type SignedRecord,
   signRecord,
   verifyRecord,

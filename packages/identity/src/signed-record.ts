@@ -10,7 +10,7 @@ import type { Crypto, NetworkId, Signer } from './core/model.ts'
 import { decodeCanonical, encodeCanonical } from './wire.ts'
 
 /** The size limit of a signed record with its envelope. */
-const SIGNED_RECORD_BYTES_MAX = 65_536
+export const SIGNED_RECORD_BYTES_MAX = 65_536
 
 /** A record's content, writer and time. At one key, a newer record replaces an older one. */
 export interface SignedRecord {

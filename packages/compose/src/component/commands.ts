@@ -204,6 +204,8 @@ const project = z.lazy(() =>
     git: gitOrigin.optional(),
     /** True if later commits are deployed too. */
     isFollowing: z.boolean().optional(),
+    /** The person or the API key with whose roles it deploys later commits. */
+    followsAs: z.string().optional(),
     urls: lines,
     /** Human-readable problems and advice. */
     notes: lines,
@@ -331,8 +333,8 @@ export const PROJECT_COMMANDS = {
     summary: 'Create or change a project from a git repository',
     access: { role: 'admin', on: { field: 'name', creates: true } },
     authority: 'admin',
-    // A URL may have a token in place of its user.
-    auditedFields: ['name', 'ref', 'commit', 'follow'],
+    auditedFields: ['name', 'ref', 'path', 'commit', 'follow'],
+    auditedUrls: ['url'],
     input: fromGit,
     output: z.lazy(() => changed.unwrap().extend({ lines })),
   },

@@ -1,4 +1,5 @@
 /** Describes the status of projects, as data and as text. */
+import { withoutUser } from '../core/git/address.ts'
 import { publicKeyOf } from '@mycelium/identity'
 import { pause, within } from '@mycelium/interface/system'
 import {
@@ -80,14 +81,15 @@ export async function describe(
     state: stateOf(record, vm, conditions),
     ...(vm && { vm, survive: vm.survive ?? 'memory' }),
     services,
-    ...(record.git && { git: record.git }),
+    ...(record.git && { git: { ...record.git, url: withoutUser(record.git.url) } }),
     ...(record.following && { isFollowing: true }),
+    ...(record.following?.setBy && { followsAs: record.following.setBy }),
     urls: [...(site?.urls ?? []), ...withLinks(urls, record.httpCandidates)],
     notes: [
       ...(containers ?? []).flatMap(startNote),
       ...outOfMemoryNotes({ services, vm }),
       ...failureNote(context, record),
-      ...followFindings(record).map(noteOf),
+      ...followFindings(context, record).map(noteOf),
       ...notesOf(record, vm, conditions),
       ...(runs ? probeFindings(context, record, conditions).map(noteOf) : []),
       ...(vm ? standbyNotes(context, vm) : []),

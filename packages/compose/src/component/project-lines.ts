@@ -18,10 +18,12 @@ export function projectLines({
   vm,
   git,
   isFollowing,
+  followsAs,
   urls,
   notes,
 }: ProjectView): string[] {
   const [first, ...more] = services.map(serviceCells)
+  const following = `; it follows later ones${followsAs ? ` as ${followsAs}` : ''}`
   const details = [
     ...(first ? renderTable(first, more) : []),
     ...(usage ? [usageText(usage)] : []),
@@ -30,7 +32,7 @@ export function projectLines({
     ...(vm?.delay ? [`delay: ${vm.delay.message}`] : []),
     ...(namespace ? [`namespace: ${namespace}`] : []),
     ...(updates?.windows.length ? [`updates: ${updates.windows.join('; ')}`] : []),
-    ...(git ? [`commit: ${originLine(git)}${isFollowing ? '; it follows later ones' : ''}`] : []),
+    ...(git ? [`commit: ${originLine(git)}${isFollowing ? following : ''}`] : []),
     ...urls,
     ...notes,
   ]

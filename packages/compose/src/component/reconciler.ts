@@ -13,6 +13,7 @@ import type { Context } from './context.ts'
 import { MEASURE_MS_MAX } from './describe-usage.ts'
 import { withEngine } from './engine-access.ts'
 import type { Follower } from './git/follower.ts'
+import { lackingProgramOffers } from './git/programs.ts'
 import { findGuest } from './guest.ts'
 import { healthOffer, offeredHealth, signsOffer, watchersOf } from './health-offers.ts'
 import type { Prober } from './prober.ts'
@@ -68,7 +69,7 @@ export class Reconciler {
         signsOffer(name, containers, { shortages, unmeasured }),
       ]
     })
-    return [{ service: SERVICE }, ...health, ...this.#prober.offers]
+    return [{ service: SERVICE }, ...health, ...this.#prober.offers, ...lackingProgramOffers()]
   }
 
   /** Runs until `signal` aborts. Never rejects. */

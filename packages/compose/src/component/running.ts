@@ -89,7 +89,7 @@ export function createProjects(
       ...relays.findings,
       ...(isPoll ? [] : context.records.all).flatMap((one) => [
         ...updateFindings(context, one, context.updates.cached),
-        ...followFindings(one),
+        ...followFindings(context, one),
         ...probeFindings(context, one),
       ]),
     ],

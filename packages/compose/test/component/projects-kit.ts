@@ -239,9 +239,9 @@ export class ProjectsKit {
   }
 
   /** Returns the id of a node that has been revoked. */
-  async revokedNode(): Promise<NodeId> {
+  async revokedNode(reason: 'removed' | 'compromised' = 'removed'): Promise<NodeId> {
     const node = nodeIdOf(createSigner(randomBytes(32)).publicKey)
-    await shared.membership.revoke({ node }, 'removed')
+    await shared.membership.revoke({ node }, reason)
     return node
   }
 

@@ -1,17 +1,36 @@
 /** Describes the commit of a project, and how it follows its repository. */
 import type { Finding } from '@mycelium/component'
-import { shortCommit } from '../../core/git/address.ts'
+import { publicKeyOf } from '@mycelium/identity'
+import { shortCommit, withoutUser } from '../../core/git/address.ts'
+import type { Context } from '../context.ts'
 import type { ProjectRecord } from '../store.ts'
 import { FINDINGS } from './findings.ts'
+import { lackingPrograms } from './programs.ts'
 import type { GitOrigin } from './schemas.ts'
 
 export function originLine({ url, ref, path, commit }: GitOrigin): string {
   const details = [ref !== commit && ref, path].filter(Boolean).join(', ')
-  return `${shortCommit(commit)} of ${url}${details && ` (${details})`}`
+  return `${shortCommit(commit)} of ${withoutUser(url)}${details && ` (${details})`}`
 }
 
-/** Returns what keeps a project from following its repository, if anything does. */
-export function followFindings({ name, following }: ProjectRecord): Finding[] {
-  const { message: why } = following?.problem ?? {}
-  return why === undefined ? [] : [FINDINGS['following-paused']({ project: name, why })]
+/** Returns what keeps a project from following its repository, or may do so. */
+export function followFindings(context: Context, record: ProjectRecord): Finding[] {
+  const { name: project, following } = record
+  if (following === undefined) return []
+  const why = compromiseOf(context, record) ?? following.problem?.message
+  if (why !== undefined) return [FINDINGS['following-paused']({ project, why })]
+  return lackingPrograms(context, following.repository.url).map((lack) =>
+    FINDINGS['git-missing']({ project, ...lack }),
+  )
+}
+
+/** Says so if `--follow` was set on a node whose thief may have chosen the repository. */
+export function compromiseOf(
+  { membership }: Context,
+  { following }: ProjectRecord,
+): string | undefined {
+  const node = following?.setOn
+  if (node === undefined || !membership.state?.isNodeCompromised?.(publicKeyOf(node)))
+    return undefined
+  return `--follow was set on ${node}, which is revoked as compromised`
 }

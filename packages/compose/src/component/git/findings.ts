@@ -9,4 +9,13 @@ export const FINDINGS = defineFindings({
     message: 'the project {project} gets no new commits: {why}',
     fix: 'remove that cause, or deploy the project yourself with --follow',
   },
+  /** Any full node may become the one that asks for new commits. */
+  'git-missing': {
+    scope: 'network',
+    severity: 'warning',
+    subject: 'project',
+    message:
+      'the project {project} follows a repository, but {program} is not installed on {nodes}',
+    fix: 'install {debianPackage} there',
+  },
 })

@@ -1,18 +1,21 @@
 /** Fetches, checks and deploys the commits of a followed repository, as whoever has set that. */
+import { admitByName, admitDelegated } from '@mycelium/access/component'
 import { codeOf, ForbiddenError, UsageError } from '@mycelium/component'
 import { DEFAULT_NAMESPACE, splitRemedy } from '@mycelium/component/core'
 import { messageOf } from '@mycelium/interface/errors'
 import type { OpenContent } from '../../core/project-source.ts'
 import { GIVEN_ENV } from '../../read/checkout.ts'
 import type { Call } from '../call.ts'
-import type { Input } from '../commands.ts'
+import { type Input, PROJECT_COMMANDS } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { withEngineRetries } from '../engine-access.ts'
 import { deploy } from '../handlers/deploy.ts'
 import { planRead, surroundingsOf } from '../handlers/text.ts'
 import type { ProjectRecord } from '../store.ts'
 import type { GuardedRun } from '../updates/guarded-run.ts'
-import { admitFollower, originOf } from './handlers.ts'
+import { compromiseOf } from './describe.ts'
+import { hashEnv } from './env-hash.ts'
+import { originOf } from './handlers.ts'
 import { checkOut, type Fetch } from './reader.ts'
 import type { Following, GitOrigin } from './schemas.ts'
 import { GIT_CREDENTIAL, hasCredential } from './secret.ts'
@@ -34,14 +37,36 @@ interface Prepared extends AsyncDisposable {
  */
 export async function asFollower<Result>(
   context: Context,
-  { name, following: { setBy } }: Followed,
+  record: Followed,
   call: Call,
   work: (call: Call) => Promise<Result>,
 ): Promise<Result> {
+  const { id, setBy, isDelegated } = record.following
+  const compromise = compromiseOf(context, record)
+  if (compromise) throw audited(context, record, new ForbiddenError(compromise))
   if (setBy === undefined) return await work(call)
-  using admission = await admitFollower(context, setBy, { name })
+  const [{ access }, target] = [PROJECT_COMMANDS['project.deploy-git'], { name: record.name }]
+  // An earlier release may have begun a change, which this one finishes.
+  const admitting = isDelegated
+    ? admitDelegated(context, { id, name: setBy }, access, target)
+    : admitByName(context, setBy, access, target)
+  using admission = await admitting.catch((error: unknown) => {
+    throw audited(context, record, error)
+  })
   const { actor, revoked } = admission
   return await work({ ...call, actor, signal: AbortSignal.any([call.signal, revoked]) })
+}
+
+/** Writes an error to the audit log if it is a refusal, and returns it. */
+function audited(context: Context, { name, following }: Followed, error: unknown): unknown {
+  if (codeOf(error) !== ForbiddenError.kind.code) return error
+  const { setBy: caller } = following
+  context.auditRefusal?.(caller ?? `project ${name}`, {
+    event: 'project:followed',
+    detail: { name, ...(caller && { caller }) },
+    reason: `refused: ${messageOf(error)}`,
+  })
+  return error
 }
 
 /** Returns the commit that the followed ref has now. */
@@ -68,7 +93,9 @@ export async function prepareCommit(
   const checkout = ends.use(await checkOut(context, { ...wanted, env, commit }, call))
   const { project } = checkout
   if (project === undefined) throw refused()
-  const planned = await planRead(context, project, { name, wishes: {} }, call).catch(explainPlan)
+  const planned = await planRead(context, project, { name, wishes: {} }, call).catch(
+    (error: unknown) => explainPlan(audited(context, record, error)),
+  )
   const { lacks = [] } = planned.found ?? {}
   if (lacks.length > 0) throw new CommitStoppedError(lacks.map(withoutRemedy).join('; '))
   const left = await withEngineRetries(context, record, call, (engine) =>
@@ -99,7 +126,12 @@ export async function applyCommit(
   await asFollower(context, followed, call, async (own) => {
     await using prepared = await prepareCommit(context, { record: followed, commit }, own)
     const { deployment, open, git } = prepared
-    const detail = { name: record.name, commit, ...(own.actor && { caller: own.actor.name }) }
+    const detail = {
+      name: record.name,
+      url: git.url,
+      commit,
+      ...(own.actor && { caller: own.actor.name }),
+    }
     context.audit.append({ event: 'project:followed', detail })
     await deploy(context, deployment, own, { id: change.id, open, git })
   })
@@ -110,7 +142,7 @@ export async function applyCommit(
 export async function changeFollowing(
   { records }: Context,
   record: Followed,
-  fields: Partial<Pick<Following, 'seen' | 'problem'>>,
+  fields: Partial<Pick<Following, 'seen' | 'problem' | 'envHash'>>,
   call: Call,
 ): Promise<void> {
   const changed = ({ following }: ProjectRecord): Partial<ProjectRecord> =>
@@ -126,14 +158,23 @@ function fetchOf(context: Context, record: Followed): Omit<Fetch, 'shares'> {
   return { name, namespace, repository: following.repository, credential }
 }
 
-/** The guest keeps the env file with the texts of its version. */
+/**
+ * The guest keeps the env file with the texts of its version. Its variables count with the roles of
+ * whoever has set `--follow`, which root in the guest may lack, so a changed file is refused.
+ */
 async function givenEnvOf(context: Context, record: Followed, call: Call): Promise<string> {
   const { files } = await withEngineRetries(context, record, call, (engine) =>
     engine.deployedFiles(call),
   )
   const file = files.find(({ path }) => path.endsWith(`/${GIVEN_ENV}`))
-  if (file) return file.text
-  throw new CommitStoppedError('the version that runs does not have the file of --env-file')
+  if (file === undefined)
+    throw new CommitStoppedError('the version that runs does not have the file of --env-file')
+  const envHash = await hashEnv(file.text, record.following)
+  if (record.following.envHash === undefined)
+    await changeFollowing(context, record, { envHash }, call)
+  else if (record.following.envHash !== envHash)
+    throw new CommitStoppedError('its guest has another file than the one of --env-file')
+  return file.text
 }
 
 /** The reasons may quote the Compose file, which must not enter the shared state. */

@@ -14,6 +14,7 @@ import type { ProjectRecord } from '../store.ts'
 import { obstacleOf } from '../updates/attempt.ts'
 import { beginGuarded, refuseCandidate } from '../updates/guard.ts'
 import { withTurn } from '../updates/turn.ts'
+import { lacksDelegation, setFollowing } from './delegation.ts'
 import type { Followed } from './followed-commit.ts'
 import type { Following } from './schemas.ts'
 
@@ -50,7 +51,8 @@ export class Follower {
     const all = records
       .filter((record): record is Followed => record.following !== undefined)
       .map((record) => {
-        const fresh = { dueAt: clock.now() + this.#intervalMs, failureCount: 0 }
+        const delayMs = lacksDelegation(record.following) ? 0 : this.#intervalMs
+        const fresh = { dueAt: clock.now() + delayMs, failureCount: 0 }
         return { record, checks: this.#checks.get(record.following.id) ?? fresh }
       })
     this.#checks = new Map(all.map(({ record, checks }) => [record.following.id, checks]))
@@ -71,6 +73,7 @@ export class Follower {
     const context = this.#context
     try {
       using call = localCall(stopped, context.clock)
+      if (lacksDelegation(record.following)) return await adopt(context, record.name, call)
       if (obstacleTo(record, [], context.clock.unixMs())) return
       if ((await findGuest(context, record, call))?.state !== 'running') return
       const { asFollower } = await load()
@@ -87,6 +90,16 @@ export class Follower {
       context.logger.log('debug', 'following a repository failed and will be retried', fields)
     }
   }
+}
+
+/** Gives a delegation to what an earlier release has set, for whoever has that name now. */
+async function adopt(context: Context, name: string, call: Call): Promise<void> {
+  const work = async (own: Call): Promise<void> => {
+    const record = await context.records.get(name, own)
+    if (lacksDelegation(record.following))
+      await setFollowing(context, record, record.following, own)
+  }
+  await withProjectLock(context, name, call, work, 'fail')
 }
 
 /** Begins or refuses the newest commit, if it is new. Returns what keeps it waiting. */

@@ -15,6 +15,7 @@ import type { Repository } from './schemas.ts'
 
 const HOME = `${ROOT}/git`
 const KNOWN_HOSTS = `${HOME}/known_hosts`
+const SSH_CONFIG = `${HOME}/ssh_config`
 /** How much of git's complaint is passed on. The server chooses a part of it. */
 const COMPLAINT_LENGTH_MAX = 400
 const TOO_LARGE = /No space left|out of memory|unable to (?:write|create) (?:file|symlink)/i
@@ -39,6 +40,8 @@ export class GitClient {
   hostKey: string | undefined
   readonly #init: GitInit
   readonly #timeout: AbortSignal
+  /** The fingerprints of the server that are not the wanted one, by their type of key. */
+  readonly #otherKeys = new Map<string, string>()
 
   private constructor(init: GitInit) {
     this.#init = init
@@ -54,9 +57,7 @@ export class GitClient {
       await writeFile(`${HOME}/${name}`, text, { mode: 0o600 })
       await chown(`${HOME}/${name}`, init.owner, init.owner)
     }
-    const client = new GitClient(init)
-    await client.#run('init', '--quiet', '--template=')
-    return client
+    return new GitClient(init)
   }
 
   /** Returns the full name of the ref, and the commit that it has now. */
@@ -66,12 +67,14 @@ export class GitClient {
     const found = findRef(await this.#run('ls-remote', '--', this.#remote, ref, `${ref}^{}`), ref)
     if (found) return found
     throw new NotReadyError(`the repository has no branch or tag ${ref}`, {
-      fix: 'give one by --ref, or all 40 digits of a commit',
+      fix: 'give one by --ref, or all digits of a commit',
     })
   }
 
   /** Writes the files of a ref to {@link TREE}, and removes all else. */
   async checkOut({ name, commit }: ResolvedRef): Promise<void> {
+    const format = commit.length === 40 ? 'sha1' : 'sha256'
+    await this.#run('init', '--quiet', '--template=', `--object-format=${format}`)
     const alone = '--no-recurse-submodules'
     await this.#run('fetch', '--quiet', '--depth=1', '--no-tags', alone, '--', this.#remote, name)
     if ((await this.#run('rev-parse', '--verify', 'FETCH_HEAD^{commit}')).trim() !== commit)
@@ -92,21 +95,34 @@ export class GitClient {
     const [error, stdout, stderr] = await new Promise<[unknown, string, string]>((resolve) => {
       execFile(program, args, options, (...outcome) => resolve(outcome)).stdin?.end()
     })
-    await this.#checkHostKey()
+    if (await this.#skipsHostKey()) return await this.#run(...words)
     if (error) throw this.#explain(error, stderr)
     return stdout
   }
 
-  /** SSH accepts any key at first. That gives nothing away: a login signs only its session. */
-  async #checkHostKey(): Promise<void> {
-    const [, , key] = (await readFile(KNOWN_HOSTS, 'utf8')).split(/\s/)
-    if (key === undefined) return
-    const digest = createHash('sha256').update(key, 'base64').digest('base64')
-    this.hostKey = `SHA256:${digest.replace(/=+$/, '')}`
-    const { hostKey: wanted = this.hostKey } = this.#init.repository
-    if (wanted === this.hostKey) return
+  /**
+   * Checks the server's key. Returns true if it is not the wanted one, after it has told SSH to ask
+   * for another type: a server has a key of each type, and a fingerprint does not say which it is.
+   * SSH accepts any key at first. That gives nothing away: a login signs only its session.
+   */
+  async #skipsHostKey(): Promise<boolean> {
+    const { address, repository } = this.#init
+    const [, type = '', key] = (await readFile(KNOWN_HOSTS, 'utf8')).split(/\s/)
+    if (key !== undefined) {
+      const digest = createHash('sha256').update(key, 'base64').digest('base64')
+      this.hostKey = `SHA256:${digest.replace(/=+$/, '')}`
+      if ((repository.hostKey ?? this.hostKey) === this.hostKey) return false
+      if (!this.#otherKeys.has(type)) {
+        this.#otherKeys.set(type, this.hostKey)
+        await writeFile(KNOWN_HOSTS, '')
+        await writeFile(SSH_CONFIG, sshConfigFor(this.#init, [...this.#otherKeys.keys()]))
+        return true
+      }
+    }
+    const [first] = this.#otherKeys.values()
+    if (first === undefined) return false
     throw new NotReadyError(
-      `${this.#init.address.host} has the host key ${this.hostKey}, and not ${wanted}`,
+      `${address.host} has the host key ${first}, and not ${repository.hostKey}`,
       { fix: 'if the server has really changed its key, deploy with --git-host-key FINGERPRINT' },
     )
   }
@@ -153,7 +169,21 @@ function fixFor({ protocol }: RepositoryAddress, complaint: string): string {
     : 'check the URL, and give --git-token-file for a private repository'
 }
 
-function filesFor({ address, repository, credential, relayPort }: GitInit): Record<string, string> {
+/** @param skipped - the types of host key that SSH must not ask for */
+function sshConfigFor({ address, relayPort }: GitInit, skipped: readonly string[] = []): string {
+  // An RSA key has several algorithms, and each algorithm has a variant for certificates.
+  const patterns = skipped.map((type) => (type === 'ssh-rsa' ? '*rsa*' : `${type}*`))
+  return [
+    ...['HostName 127.0.0.1', `Port ${relayPort}`, `HostKeyAlias ${address.host}`],
+    ...[`IdentityFile ${HOME}/key`, 'IdentitiesOnly yes', 'BatchMode yes', 'LogLevel ERROR'],
+    ...[`UserKnownHostsFile ${KNOWN_HOSTS}`, 'GlobalKnownHostsFile /dev/null'],
+    ...['StrictHostKeyChecking accept-new', 'UpdateHostKeys no'],
+    ...(skipped.length > 0 ? [`HostKeyAlgorithms -${patterns.join()}`] : []),
+  ].join('\n')
+}
+
+function filesFor(init: GitInit): Record<string, string> {
+  const { address, repository, credential, relayPort } = init
   const { authorities } = repository
   const isHttps = address.protocol === 'https'
   const login = Buffer.from(`${address.user}:${credential}`).toString('base64')
@@ -164,15 +194,9 @@ function filesFor({ address, repository, credential, relayPort }: GitInit): Reco
     ...(authorities ? [`sslCAInfo = ${HOME}/ca.pem`] : []),
     ...(isHttps && credential ? [`extraHeader = Authorization: Basic ${login}`] : []),
   ]
-  const ssh = [
-    ...['HostName 127.0.0.1', `Port ${relayPort}`, `HostKeyAlias ${address.host}`],
-    ...[`IdentityFile ${HOME}/key`, 'IdentitiesOnly yes', 'BatchMode yes', 'LogLevel ERROR'],
-    ...[`UserKnownHostsFile ${KNOWN_HOSTS}`, 'GlobalKnownHostsFile /dev/null'],
-    ...['StrictHostKeyChecking accept-new', 'UpdateHostKeys no'],
-  ]
   return {
     '.gitconfig': config.join('\n'),
-    ssh_config: ssh.join('\n'),
+    ssh_config: sshConfigFor(init),
     known_hosts: '',
     ...(authorities && { 'ca.pem': [...rootCertificates, authorities].join('\n') }),
     ...(!isHttps && { key: `${credential?.replaceAll('\r', '').trim()}\n` }),
@@ -190,6 +214,6 @@ function environmentFor({ address }: GitInit): NodeJS.ProcessEnv {
     GIT_ATTR_NOSYSTEM: '1',
     GIT_TERMINAL_PROMPT: '0',
     GIT_ALLOW_PROTOCOL: address.protocol,
-    GIT_SSH_COMMAND: `ssh -F ${HOME}/ssh_config`,
+    GIT_SSH_COMMAND: `ssh -F ${SSH_CONFIG}`,
   }
 }

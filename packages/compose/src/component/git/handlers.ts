@@ -3,7 +3,8 @@ import { randomUUID } from 'node:crypto'
 import { admitByName } from '@mycelium/access/component'
 import { UsageError } from '@mycelium/component'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
-import { COMMIT, haveSameServer } from '../../core/git/address.ts'
+import { SIGNED_RECORD_BYTES_MAX } from '@mycelium/identity'
+import { COMMIT, haveSameServer, withoutUser } from '../../core/git/address.ts'
 import type { ReadProject } from '../../read/read-project.ts'
 import type { Call } from '../call.ts'
 import { rows } from '../cli/deploy-lines.ts'
@@ -13,13 +14,17 @@ import { ENDS_FOLLOWING } from '../handlers/plan.ts'
 import { namespaceOfNew } from '../handlers/plan-namespace.ts'
 import { deployResuming } from '../handlers/resume-deploy.ts'
 import { deployedText, plannedText, planRead, surroundingsOf } from '../handlers/text.ts'
-import type { ProjectRecord } from '../store.ts'
 import { originLine } from './describe.ts'
+import { hashEnv } from './env-hash.ts'
+import { lackingPrograms } from './programs.ts'
 import { type Checkout, checkOut } from './reader.ts'
 import type { Following, GitOrigin, Repository } from './schemas.ts'
 import { GIT_CREDENTIAL } from './secret.ts'
 
 type GitInput = Input<'project.deploy-git'>
+
+/** The room that the rest of a project's record needs at least, and that it may need in time. */
+const OTHER_BYTES = { least: 1_024, ample: 16_384 }
 
 export async function planGit(
   context: Context,
@@ -37,6 +42,7 @@ export async function planGit(
   const [first = '', ...others] = planned.lines
   const lines = [first, ...rows('commit', about), ...others]
   const warnings = planned.warnings.filter((one) => !input.follow || one !== ENDS_FOLLOWING)
+  if (input.follow) warnings.push(...programWarnings(context, input), ...checkRoom(input))
   return { ...plannedText(context, { ...planned, lines, warnings }), commit, hostKey }
 }
 
@@ -57,27 +63,43 @@ export async function deployGit(
 }
 
 export function originOf({ url, ref, path }: Repository, { commit, hostKey }: Checkout): GitOrigin {
-  return { url, ref, path, commit, hostKey }
+  return { url: withoutUser(url), ref, path, commit, hostKey }
 }
 
-/** Admits a person or a key to a deploy of a project, by the roles that it has now. */
-export function admitFollower(
-  context: Context,
-  setBy: string,
-  target: Pick<ProjectRecord, 'name' | 'namespace'>,
-): ReturnType<typeof admitByName> {
-  return admitByName(context, setBy, PROJECT_COMMANDS['project.deploy-git'].access, target)
+function programWarnings(context: Context, { url }: GitInput): string[] {
+  return lackingPrograms(context, url).map(
+    ({ program, nodes }) =>
+      `${program} is not installed on ${nodes}, and any full node may have to fetch later commits`,
+  )
+}
+
+/**
+ * Returns a warning if what a followed project keeps leaves little room in its record.
+ * @throws {UsageError} if it leaves none
+ */
+function checkRoom(input: GitInput): string[] {
+  const bytes = Buffer.byteLength(JSON.stringify(repositoryOf(input, input.hostKey)))
+  const left = SIGNED_RECORD_BYTES_MAX - bytes
+  if (left >= OTHER_BYTES.ample) return []
+  const taken = `its CAs take ${bytes} of the ${SIGNED_RECORD_BYTES_MAX} bytes of its record`
+  if (left >= OTHER_BYTES.least) return [`${taken}, so later commits may fail for lack of room`]
+  throw new UsageError(
+    `the project cannot follow: ${taken}. To do: deploy from a machine with fewer registries' CAs`,
+  )
 }
 
 async function fetch(context: Context, input: GitInput, call: Call): Promise<Checkout> {
   const { name, url, ref = '', credential, env, login, sharePaths, https, plainHttp } = input
   if (input.follow && COMMIT.test(ref))
     throw new UsageError('a commit never changes. To do: follow a branch or a tag')
+  if (input.follow) checkRoom(input)
   const record = await context.records.find(name, call)
   const { namespace = DEFAULT_NAMESPACE } = record ?? namespaceOfNew(input, call)
   // A caller whose roles cannot be looked up later, such as a bridge, is refused now.
-  if (input.follow && call.actor)
-    (await admitFollower(context, call.actor.name, { name, namespace }))[Symbol.dispose]()
+  if (input.follow && call.actor) {
+    const { access } = PROJECT_COMMANDS['project.deploy-git']
+    using _admitted = await admitByName(context, call.actor.name, access, { name, namespace })
+  }
   const known = [record?.following?.repository, record?.git].find(
     (one) => one && haveSameServer([one.url, url]),
   )
@@ -92,9 +114,11 @@ async function fetch(context: Context, input: GitInput, call: Call): Promise<Che
 }
 
 function repositoryOf(
-  { url, ref, path, profiles, authorities, registryAuthorities }: GitInput,
+  { url: given, ref, path, profiles, authorities, registryAuthorities, credential }: GitInput,
   hostKey: string | undefined,
 ): Repository {
+  // Git sends the user only with a token. Without one, the user may itself be a token.
+  const url = credential === undefined ? withoutUser(given) : given
   return { url, ref, path, profiles, authorities, registryAuthorities, hostKey }
 }
 
@@ -104,7 +128,9 @@ function projectOf({ project, refusal = '' }: Checkout): ReadProject {
 }
 
 function followLine({ credential }: GitInput, { actor }: Call): string {
-  const roles = actor ? `, with the roles that ${actor.name} has then` : ''
+  const roles = actor
+    ? `, with the roles that ${actor.name} has then, while this login or key lasts`
+    : ''
   const kept = credential === undefined ? '' : '; the full nodes keep the credential'
   return `later commits are deployed too${roles}${kept}`
 }
@@ -116,10 +142,11 @@ async function followingOf(
   call: Call,
 ): Promise<Following | undefined> {
   const { name, credential, env } = input
+  const id = randomUUID()
   const following: Following = {
-    ...{ id: randomUUID(), repository: repositoryOf(input, hostKey), seen: commit, keys: {} },
-    setBy: call.actor?.name,
-    hasEnv: env !== undefined || undefined,
+    ...{ id, repository: repositoryOf(input, hostKey), seen: commit, keys: {} },
+    ...(call.actor ? { setBy: call.actor.name } : { setOn: context.membership.node }),
+    ...(env !== undefined && { hasEnv: true, envHash: await hashEnv(env, { id }) }),
   }
   if (credential === undefined) return following
   const record = await context.records.find(name, call)

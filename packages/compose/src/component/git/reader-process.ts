@@ -2,9 +2,10 @@
 import { on, once } from 'node:events'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer, type Server } from 'node:net'
-import { codeOf, EXIT_OK, NotReadyError } from '@mycelium/component'
+import { codeOf, EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
 import { decodeYaml } from '@mycelium/component/yaml'
 import { messageOf } from '@mycelium/interface/errors'
+import { RESPONSE_BYTES_MAX } from '../../constants.ts'
 import type { OpenContent, ProjectLogin, ProjectSource } from '../../core/project-source.ts'
 import type { Finding } from '../../core/read/outline.ts'
 import { GIVEN_ENV, readCheckout } from '../../read/checkout.ts'
@@ -16,6 +17,9 @@ import { type ReadRequest, REFUSAL_LENGTH_MAX } from '../text/reader-process.ts'
 import { GitClient, type GitInit } from './git-client.ts'
 import { ROOT, TREE } from './sandbox.ts'
 import { confineTree, findLacks } from './tree.ts'
+
+/** What a response may have beyond its limit for each listed file, on average. */
+const LISTED_FILE_BYTES = 512
 
 export interface GitRequest extends Omit<GitInit, 'relayPort'>, Omit<ReadRequest, 'compose'> {
   /** True only asks for the commit of the ref. */
@@ -115,6 +119,13 @@ async function read(request: GitRequest): Promise<ReadProject> {
       ),
   })
   const findings = project.findings.map((one) => ({ ...one, message: inRepository(one.message) }))
+  const bytesMax = RESPONSE_BYTES_MAX + project.source.files.length * LISTED_FILE_BYTES
+  if (Buffer.byteLength(JSON.stringify([project.source, findings])) > bytesMax) {
+    throw new UsageError(
+      `the project is too large: a node takes ${bytesMax} bytes for its services and the names ` +
+        'of its files. To do: deploy from a clone',
+    )
+  }
   return { ...project, findings: [...findings, ...notes] }
 }
 

@@ -18,7 +18,7 @@ export const hostKey = z.lazy(() =>
   z.string().regex(/^SHA256:[A-Za-z\d+/]{43}$/, 'must be a fingerprint, as SHA256:...'),
 )
 
-const commit = z.lazy(() => z.string().regex(COMMIT, 'must have 40 hexadecimal digits'))
+const commit = z.lazy(() => z.string().regex(COMMIT, 'must have 40 or 64 hexadecimal digits'))
 
 /** What is fetched and read. */
 const repository = z.lazy(() =>
@@ -83,8 +83,14 @@ export const following = z.lazy(() =>
     repository,
     /** The person or the API key with whose present roles it acts. It is absent for a node. */
     setBy: z.string().optional(),
+    /** True if `setBy` counts only through the delegation with this `id`. Releases set none. */
+    isDelegated: z.boolean().optional(),
+    /** The node on whose local socket it was set. It ends if that is revoked as compromised. */
+    setOn: nodeId.optional(),
     /** True if the deploy was given an env file, which the guest keeps. */
     hasEnv: z.boolean().optional(),
+    /** The result of `hashEnv` for that file. Releases store none. */
+    envHash: z.string().optional(),
     /** The credential, encrypted for each full node, in base64. Empty without one. */
     keys: z.record(nodeId, z.string()),
     /** The last commit that was deployed. It stays after a rollback, which is thus not undone. */

@@ -16,6 +16,7 @@ import { advance, begin, type Change } from '../changes/underway.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { isUnreachable, withEngineRetries } from '../engine-access.ts'
+import { setFollowing } from '../git/delegation.ts'
 import type { Following, GitOrigin } from '../git/schemas.ts'
 import { closeSite, prepareProxy } from '../https/sites.ts'
 import { LOCAL_HOST, sourceOf, type Survey, survey } from './plan.ts'
@@ -61,9 +62,7 @@ export async function deploy(
   if (found.lacks.length > 0) throw new NotReadyError(found.lacks.join('; '))
   await prepareProxy(found.record, input.source.https, call)
   const stored = await context.records.create(found.record, call)
-  const record = call.isGuarded
-    ? stored
-    : await context.records.change(stored, () => ({ following }), call)
+  const record = call.isGuarded ? stored : await setFollowing(context, stored, following, call)
   const underway = { ...wanted, kind: 'deploy', commit: git?.commit } as const
   const change = await begin(context, record, underway, call)
   return await keepingLog(change, call, (own) =>

@@ -9,6 +9,7 @@ import { advance, begin, type Change } from '../changes/underway.ts'
 import type { Input, Result } from '../commands.ts'
 import { ProjectNetworks } from '../private-networks/membership.ts'
 import type { Context } from '../context.ts'
+import { endFollowing } from '../git/delegation.ts'
 import { describeSettled } from '../describe.ts'
 import { withEngineRetries, withEngine } from '../engine-access.ts'
 import { checkStarted, explainingFailure, findGuest, guestOf } from '../guest.ts'
@@ -177,6 +178,7 @@ export async function remove(
   }
   await context.sites.replace(name, () => undefined, call)
   await new ProjectNetworks(context, record).leave(call)
+  await endFollowing(context, record, call)
   await records.delete(record, call)
   return { name }
 }

@@ -4,6 +4,7 @@ import { isConverted, isGrown } from '../../core/disk-changes.ts'
 import type { Call } from '../call.ts'
 import type { Input } from '../commands.ts'
 import type { Context } from '../context.ts'
+import { endFollowing } from '../git/delegation.ts'
 import { findGuest, isReplugged, isRetargeted, newVmOf } from '../guest.ts'
 import type { Survey } from './plan.ts'
 
@@ -23,8 +24,10 @@ export async function prepareGuest(
       .catch(async (error: unknown) => {
         // Another deploy has used up the quota since the plan, so the name is given back.
         const isRefused = record.namespace !== undefined && codeOf(error) === 'ERR_NODE_CONFLICT'
-        if (isRefused && !(await findGuest(context, record, call)))
+        if (isRefused && !(await findGuest(context, record, call))) {
+          await endFollowing(context, record, call)
           await context.records.delete(record, call)
+        }
         throw error
       })
     const { systemAgeDays: days = 0 } = made.vm

@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process'
 import { NotReadyError, UsageError } from '@mycelium/component'
 import { prepareComposeProgram } from '@mycelium/images'
 import { moveToBackground } from '@mycelium/interface/system'
+import { RESPONSE_BYTES_MAX } from '../../constants.ts'
 import type { ReadProject } from '../../read/read-project.ts'
 import type { Call } from '../call.ts'
 import type { Context } from '../context.ts'
@@ -12,8 +13,6 @@ import { sandboxFor } from './sandbox.ts'
 const HEAP_MEBIBYTES_MAX = 256
 /** How long a reader may run. It needs about a second on an idle machine. */
 export const READ_MS_MAX = 60_000
-/** The maximum size of a response, which the daemon parses. Large projects have 200 kB. */
-const RESPONSE_BYTES_MAX = 2_097_152
 
 /**
  * Rejects with `ERR_NODE_USAGE` if the text cannot work, and with `ERR_NODE_NOT_READY` if the node

@@ -24,7 +24,8 @@ const PORTS = { https: 443, ssh: 22 }
 
 /** Matches `HEAD`, a branch, a tag or a commit, but no option, pattern or refspec. */
 export const REF: RegExp = /^\w[\w.+@/-]{0,254}$/
-export const COMMIT: RegExp = /^[\da-f]{40}$/
+/** Matches the id of a commit, by SHA-1 or SHA-256. */
+export const COMMIT: RegExp = /^[\da-f]{40}(?:[\da-f]{24})?$/
 
 /** Returns the parts of a URL, or else a refusal, which does not quote it. */
 export function parseRepositoryUrl(url: string): RepositoryAddress | string {
@@ -41,6 +42,9 @@ export function parseRepositoryUrl(url: string): RepositoryAddress | string {
   const own = protocol === 'ssh' ? path.replace(/^\/(?=~)/, '') : path
   return { protocol, user, host: host.toLowerCase(), port, path: own }
 }
+
+/** Returns a URL as it is shown. The user of HTTPS may be a token that {@link TOKEN} misses. */
+export const withoutUser = (url: string): string => url.replace(/^(https:\/\/)[^/]*@/i, '$1')
 
 /** True if both URLs lead to the same server. */
 export function haveSameServer(urls: readonly [string, string]): boolean {

@@ -5,10 +5,12 @@ import { localCall } from '../../../src/component/call.ts'
 import type { Input } from '../../../src/component/commands.ts'
 import { followFindings } from '../../../src/component/git/describe.ts'
 import { Follower } from '../../../src/component/git/follower.ts'
+import type { Following } from '../../../src/component/git/schemas.ts'
+import { projectLines } from '../../../src/component/project-lines.ts'
 import { withProjectLock } from '../../../src/component/project-lock.ts'
 import { contextOf } from '../../../src/component/running.ts'
 import { runGuarded } from '../../../src/component/updates/guard.ts'
-import { name, useSharedState } from '../projects-kit.ts'
+import { name, OTHER, useSharedState } from '../projects-kit.ts'
 import { ANN, CANNOT_FETCH, GitKit, NEEDS, shopWith } from './git-kit.ts'
 
 vi.setConfig({ testTimeout: 600_000 })
@@ -16,6 +18,8 @@ useSharedState()
 beforeAll(useBundleAsProgram)
 
 const annWith = (...grants: string[]) => ({ people: [{ name: 'ann', grants }] })
+const LOGIN = { name: 'ann/login.1', kind: 'login', hash: ANN.keyHash, person: 'ann' } as const
+const ENDED = 'it acts as ann, by a login or a key that has ended'
 const CHECKED = 'healthcheck: {test: "true"}'
 
 /** Deploys the first commit with `--follow`. The test then takes the place of the reconciler. */
@@ -24,10 +28,10 @@ async function follow(
   { actor = ANN, ...input }: Partial<Input<'project.deploy-git'>> & { actor?: typeof ANN } = {},
 ) {
   const kit = await GitKit.start()
-  const key = { name: 'ann/ci', kind: 'api', hash: '', person: 'ann' } as const
+  const key = { name: 'ann/ci', kind: 'api', hash: 'ci', person: 'ann' } as const
   await kit.setAccounts({
     ...annWith('default=admin'),
-    keys: [{ ...key, grants: ['default=admin'] }],
+    keys: [LOGIN, { ...key, grants: ['default=admin'] }],
   })
   kit.server.token = 'hunter2'
   const first = kit.server.commit(files)
@@ -64,7 +68,17 @@ async function follow(
     const { git, services } = await kit.view()
     return { commit: git?.commit, image: services[0]?.image }
   }
-  return { kit, first, stored, check, finish, push, runs }
+  /** Changes the stored `following`, as an earlier release or a thief would have written it. */
+  const rewrite = async (fields: Partial<Following>): Promise<void> => {
+    const record = await stored()
+    await context.records.change(
+      record,
+      () => ({ following: { ...record.following!, ...fields } }),
+      {},
+    )
+  }
+  const findings = async () => followFindings(context, await stored())
+  return { kit, first, stored, check, finish, push, runs, rewrite, findings }
 }
 
 describe.skipIf(CANNOT_FETCH)(`a followed repository ${NEEDS}`, () => {
@@ -84,7 +98,9 @@ describe.skipIf(CANNOT_FETCH)(`a followed repository ${NEEDS}`, () => {
     )
     expect(await runs()).toEqual({ commit: good, image: 'nginx:2' })
     expect(kit.engine.containers.get('web')?.environment).toEqual({ A: 'given' })
-    expect(kit.audited).toMatchObject([{ detail: { name, commit: good, caller: 'ann' } }])
+    expect(kit.audited).toMatchObject([
+      { detail: { name, url: kit.https.url, commit: good, caller: 'ann' } },
+    ])
 
     kit.engine.health.set('nginx:3', 'unhealthy')
     kit.engine.data = 'rows'
@@ -104,6 +120,7 @@ describe.skipIf(CANNOT_FETCH)(`a followed repository ${NEEDS}`, () => {
     expect(await push(shopWith('nginx:2', 'ports: ["127.0.0.1:80:80"]'))).toMatch(
       /^project.update-failed: .*ann may not do that: publishing a port on 127.0.0.1 needs admin/,
     )
+    expect(kit.audited).toMatchObject([{ reason: expect.stringMatching(/^refused: ann may not/) }])
     expect(await push(mounts('./uploads:/b'))).toContain('lose the data of the volume shop_data.')
     expect(await push(mounts('data:/a', './other:/b'))).toContain('of the directory uploads.')
     expect(await push(shopWith('nginx:2', 'hunter2: 1'))).toContain('its files are refused')
@@ -117,7 +134,7 @@ describe.skipIf(CANNOT_FETCH)(`a followed repository ${NEEDS}`, () => {
   })
 
   it('acts with the present roles of the person who has set it', async () => {
-    const { kit, stored, check, finish, push, runs } = await follow()
+    const { kit, check, finish, push, runs, findings } = await follow()
     const commit = kit.server.commit(shopWith('nginx:2'))
     await kit.setAccounts(annWith('default=operate'))
     kit.server.requests.length = 0
@@ -126,7 +143,8 @@ describe.skipIf(CANNOT_FETCH)(`a followed repository ${NEEDS}`, () => {
     const problem = 'gets no new commits: ann may not do that: it needs admin in a namespace'
     expect(kit.history).toEqual([`The project shop ${problem}.`])
     expect((await kit.view()).notes.join()).toContain(problem)
-    expect(followFindings(await stored())).toMatchObject([{ name: 'following-paused' }])
+    expect(await findings()).toMatchObject([{ name: 'following-paused' }])
+    expect(kit.audited[0]).toMatchObject({ event: 'project:followed', detail: { caller: 'ann' } })
     expect(kit.server.requests).toEqual([])
 
     await kit.setAccounts(annWith('default=admin', 'network=admin'))
@@ -138,16 +156,75 @@ describe.skipIf(CANNOT_FETCH)(`a followed repository ${NEEDS}`, () => {
 
     kit.server.commit(shopWith('nginx:4'))
     await check()
-    await kit.setAccounts({})
-    expect(await finish()).toMatch(/has not started.*: ann is neither a person nor/)
+    await kit.setAccounts({ people: [], keys: [] })
+    expect(await finish()).toMatch(new RegExp(`has not started.*: ${ENDED}`))
     expect((await runs()).image).toBe('nginx:3')
   })
 
   it('ends with the API key that has set it', async () => {
-    const { kit, check } = await follow(undefined, { actor: { ...ANN, name: 'key ann/ci' } })
+    const actor = { ...ANN, name: 'key ann/ci', keyHash: 'ci' }
+    const { kit, check } = await follow(undefined, { actor })
+    await kit.setAccounts({ keys: [LOGIN] })
+    await check()
+    expect(kit.history.join()).toContain(
+      'it acts as key ann/ci, by a login or a key that has ended',
+    )
+  })
+
+  it('ends with its login, and does not pass to the next person of that name', async () => {
+    const { kit, stored, check, runs } = await follow()
+    expect(projectLines(await kit.view()).join()).toContain('it follows later ones as ann')
+    const keys = [{ ...LOGIN, hash: 'of the next ann' }]
+    await kit.setAccounts({ ...annWith('default=admin', 'network=admin'), keys })
+    kit.server.commit(shopWith('nginx:2'))
+    await check()
+    expect(kit.history.join()).toContain(ENDED)
+    expect([(await stored()).guarded, (await runs()).image]).toEqual([undefined, 'nginx:1'])
+  })
+
+  it.each(['a deploy without --follow', 'its removal'])('ends its delegation at %s', async (by) => {
+    const { kit } = await follow()
+    const stored = async () => JSON.stringify(await kit.setAccounts({}))
+    expect(await stored()).toContain('follow.shop')
+    await (by === 'its removal' ? kit.finish(kit.run('project.remove', { name })) : kit.deploy())
+    expect(await stored()).not.toContain('follow.shop')
+  })
+
+  it('goes on if an earlier release has set it, until its person is removed', async () => {
+    const { kit, stored, check, push, rewrite } = await follow(undefined, { env: 'A=1' })
+    await rewrite({ isDelegated: undefined, envHash: undefined })
+    await kit.setAccounts({ keys: [] })
+    await check()
+    expect(await push(shopWith('nginx:2'))).toMatch(/^project.update: /)
+    expect((await stored()).following).toMatchObject({ envHash: expect.any(String) })
     await kit.setAccounts(annWith('default=admin'))
     await check()
-    expect(kit.history.join()).toContain('key ann/ci is neither a person nor a valid API key')
+    expect(kit.history.join()).toContain(ENDED)
+  })
+
+  it('ends if it was set on a node that is revoked as compromised', async () => {
+    const { kit, stored, check, rewrite, findings } = await follow()
+    await kit.run('project.deploy-git', { ...kit.https, credential: 'hunter2', follow: true })
+    expect((await stored()).following?.setOn).toBe(kit.self)
+    await rewrite({ setOn: await kit.revokedNode() })
+    expect(await findings()).toEqual([])
+    await rewrite({ setOn: await kit.revokedNode('compromised') })
+    kit.server.requests.length = 0
+    await check()
+    expect(kit.history.join()).toContain('which is revoked as compromised')
+    expect(kit.server.requests).toEqual([])
+  })
+
+  it('stops a commit if the guest has changed the file of --env-file', async () => {
+    const ports = 'ports: ["${PORT}"]'
+    const { kit, stored, push, rewrite } = await follow(undefined, { env: 'PORT=8080:80' })
+    await kit.setAccounts(annWith('default=admin', 'network=admin'))
+    const { envHash, id } = (await stored()).following!
+    // This gives the guest another text, and the record its former hash.
+    const env = 'PORT=127.0.0.1:2375:80'
+    await kit.run('project.deploy-git', { ...kit.https, credential: 'hunter2', follow: true, env })
+    await rewrite({ envHash, id })
+    expect(await push(shopWith('nginx:2', ports))).toContain('its guest has another file')
   })
 
   it('reports a server that keeps failing, and waits while a service is stopped', async () => {
@@ -164,6 +241,18 @@ describe.skipIf(CANNOT_FETCH)(`a followed repository ${NEEDS}`, () => {
     await check()
     expect(kit.history.at(-1)).toContain('waits, since web is stopped')
     expect((await stored()).guarded).toBeUndefined()
+  })
+
+  it('names the full nodes that lack git, in its plan and in a finding', async () => {
+    const { kit, findings } = await follow()
+    vi.stubEnv('PATH', '/nowhere')
+    const offers = kit.component.offers?.() ?? []
+    vi.unstubAllEnvs()
+    kit.offers = offers.map((one) => ({ ...one, node: OTHER, endpoints: [], isReached: true }))
+    const lack = `git is not installed on ${OTHER}`
+    const input = { ...kit.https, credential: 'hunter2', follow: true }
+    expect(JSON.stringify(await kit.run('project.plan-git', input))).toContain(lack)
+    expect(await findings()).toMatchObject([{ message: expect.stringContaining(lack) }])
   })
 
   it('names the node that cannot fetch', async () => {

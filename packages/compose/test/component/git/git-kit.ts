@@ -25,7 +25,7 @@ export function shopWith(image: string, ...lines: readonly string[]): Record<str
   return { 'compose.yaml': `services:\n  web:\n${service}volumes: {data: {}}\n` }
 }
 
-export const ANN: Actor = { name: 'ann', keyHash: '', namespace: 'default' }
+export const ANN: Actor = { name: 'ann', keyHash: 'laptop', namespace: 'default' }
 
 export class GitKit extends ProjectsKit {
   readonly server: GitServer
@@ -34,7 +34,9 @@ export class GitKit extends ProjectsKit {
   private constructor(server: GitServer, isDev: boolean) {
     const audited: AuditEntry[] = []
     const audit = { append: (entry: AuditEntry) => void audited.push(entry) } as AuditSink
-    super(undefined, { isDev, audit, declaredNamespaced: async () => [NAMESPACED_PROJECTS] })
+    const auditRefusal = (_: string, entry: AuditEntry): void => audit.append(entry)
+    const declaredNamespaced = async () => [NAMESPACED_PROJECTS]
+    super(undefined, { isDev, audit, auditRefusal, declaredNamespaced })
     this.audited = audited
     this.server = server
     onTestFinished(async () => {
@@ -59,11 +61,13 @@ export class GitKit extends ProjectsKit {
     return { name, url, credential: readFileSync(keyFile, 'utf8') }
   }
 
-  /** Replaces the people and keys of the network. */
-  async setAccounts(accounts: Partial<Accounts>): Promise<void> {
+  /** Replaces the people or the keys of the network, and returns both. */
+  async setAccounts(accounts: Partial<Accounts>): Promise<Accounts> {
     const store = new SignedRecordStore(this.deps, { codec: jsonCodec(z.looseObject({})) })
-    const value = { version: 1, people: [], keys: [], ...accounts }
-    await store.update('config/access/accounts', () => ({ value }), {})
+    let value = { version: 1, people: [], keys: [] } as Accounts
+    const change = (now?: object) => ({ value: { ...(value = { ...value, ...now, ...accounts }) } })
+    await store.update('config/access/accounts', change, {})
+    return value
   }
 
   async setNamespace(namespace: string, { reachesLan }: { reachesLan: boolean }): Promise<void> {

@@ -1,6 +1,7 @@
 /** Tests deploys from a repository, with real git and Compose, and a fake guest. */
 import { useBundleAsProgram } from '@mycelium/test-support/own-program'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
+import { AUTHORITIES_LENGTH_MAX } from '../../../src/component/git/schemas.ts'
 import { GIT_CREDENTIAL } from '../../../src/component/git/secret.ts'
 import { projectLines } from '../../../src/component/project-lines.ts'
 import { ProjectStore } from '../../../src/component/store.ts'
@@ -53,6 +54,36 @@ describe.skipIf(CANNOT_FETCH)(`a deploy from a repository ${NEEDS}`, () => {
     await kit.run('project.deploy-git', { ...kit.ssh, hostKey })
     const { following, git } = await stored()
     expect({ following, hostKey: git?.hostKey }).toEqual({ following: undefined, hostKey })
+  })
+
+  it('stores and shows a URL without its user, which may be a token', async () => {
+    const kit = await GitKit.start()
+    kit.server.commit(shopWith('nginx'))
+    const input = {
+      ...kit.https,
+      url: kit.https.url.replace('//', '//gldt-made-up@'),
+      follow: true,
+    }
+    const said = [
+      await kit.run('project.plan-git', input),
+      await kit.run('project.deploy-git', input),
+    ]
+    const stored = await new ProjectStore(kit.deps).get(name, {})
+    expect(JSON.stringify([said, stored])).not.toContain('gldt')
+  })
+
+  it("checks in its plan that a followed project's CAs fit into its record", async () => {
+    const kit = await GitKit.start()
+    kit.server.commit(shopWith('nginx'))
+    const planWith = (length: number) => {
+      const registryAuthorities = Array.from({ length }, (_, at): [string, string] => [
+        `r${at}.test`,
+        'A'.repeat(AUTHORITIES_LENGTH_MAX),
+      ])
+      return kit.run('project.plan-git', { ...kit.https, registryAuthorities, follow: true })
+    }
+    expect(JSON.stringify(await planWith(3))).toContain('later commits may fail for lack of room')
+    await expect(planWith(4)).rejects.toMatchObject({ code: 'ERR_NODE_USAGE' })
   })
 
   it("needs the caller's rights, and a caller whose roles can be looked up later", async () => {

@@ -1,7 +1,7 @@
 /** Tests fetching and reading, with real git and Compose in their sandbox. */
 import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { prepareComposeProgram } from '@mycelium/images'
@@ -181,6 +181,45 @@ describe.skipIf(CANNOT_FETCH)(`a repository ${NEEDS}`, () => {
     expect(await outcomeOf(kit, { ...kit.ssh, credential })).toContain('Permission denied')
     const other = kit.server.renewHostKey()
     expect(await outcomeOf(kit, { ...kit.ssh, hostKey })).toContain(`${other}, and not ${hostKey}`)
+  })
+
+  it('accepts the host key of any type that its server has', async () => {
+    const kit = await GitKit.start()
+    const commit = kit.server.commit(shopWith('nginx'))
+    for (const hostKey of [kit.server.addHostKey('ecdsa'), kit.server.addHostKey('rsa')]) {
+      await using checkout = await fetch(kit, { ...kit.ssh, hostKey, isOnlyResolved: true })
+      expect(checkout).toMatchObject({ commit, hostKey })
+    }
+  })
+
+  it('may have commits of SHA-256', async () => {
+    const kit = await GitKit.start()
+    rmSync(join(kit.server.folder, 'shop/.git'), { recursive: true })
+    kit.server.git('init', '--quiet', '--initial-branch=main', '--object-format=sha256')
+    const commit = kit.server.commit(shopWith('nginx'))
+    expect(commit).toHaveLength(64)
+    expect([await outcomeOf(kit), await outcomeOf(kit, kit.ssh)]).toEqual([commit, commit])
+  })
+
+  it('is refused if its model is larger than that of a pasted project may be', async () => {
+    const kit = await GitKit.start()
+    const values = Array.from({ length: 30 }, (_, at) => `V${at}: $LONG`).join(', ')
+    kit.server.commit(shopWith('nginx', `environment: {${values}}`))
+    const env = `LONG=${'a'.repeat(100_000)}`
+    expect(await outcomeOf(kit, { env })).toMatch(/^the project is too large: a node takes \d+ b/)
+  })
+
+  it("is fetched in the group by which the machine's firewall knows guests", async ({ skip }) => {
+    skip(process.geteuid?.() !== 0, 'only root starts passt in that group')
+    const kit = await GitKit.start()
+    const groups: (number | undefined)[] = []
+    kit.server.intercept = (response) => {
+      for (const fd of readdirSync('/proc/self/fd'))
+        groups.push(statSync(`/proc/self/fd/${fd}`, { throwIfNoEntry: false })?.gid)
+      response.writeHead(404).end()
+    }
+    await outcomeOf(kit)
+    expect(groups).toContain(65_529)
   })
 
   it('is fetched only with the network rights of the namespace', async () => {
