@@ -215,10 +215,10 @@ describe.skipIf(noBinaryen)(`the HTTP API ${noBinaryen ?? ''}`, () => {
       for (const response of [get(hash), post('blobs', 'x'), post(`run/${hash}`)])
         expect(await saidBy(response)).toMatch(new RegExp(`^403 .*${why}`))
     }
-    await vi.waitFor(async () => {
-      const { stdout } = await node.run('audit', 'show')
-      expect(stdout).toMatch(/tasks:request .*refused: till may not submit tasks/)
-    }, PATIENCE)
+    const refusal = { event: 'tasks:request', detail: { caller: 'guest till' } }
+    expect(garden.nodes.flatMap(({ audit }) => audit)).toContainEqual(
+      expect.objectContaining(refusal),
+    )
     await node.run('task', 'grant', 'pods/batch')
     await node.run('task', 'grant', 'pods/till', '--namespace', 'shop')
     const getAs = async (name: string) =>

@@ -23,7 +23,7 @@ export function passtUserArguments(): readonly string[] {
 
 /**
  * Opens a TCP connection to which the machine's firewall applies the rules for guests. Those know a
- * guest by the group of passt. A socket keeps the group of its creator, so a child process opens it.
+ * guest by the group of passt. A socket keeps the group of its creator, so a child opens it.
  *
  * @param ip - an IPv4 address
  * @returns a socket that may be half open

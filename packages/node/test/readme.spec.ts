@@ -311,3 +311,8 @@ it('the Grafana dashboard queries only metrics that the docs list', () => {
   expect(queried).toContain('mycelium_ready')
   expect(queried.filter((name) => !listed.includes(`\`${name}\``))).toEqual([])
 })
+
+it('no example has a secret that works', () => {
+  const paths = globSync(['README.md', 'packages/*/*.md', 'docs/*/*.md'], { cwd: root })
+  expect(paths.filter((path) => /secret(?::| =) ['"][^'"]{16}/.test(read(path)))).toEqual([])
+})

@@ -1,4 +1,4 @@
-import { EXIT_OK } from '@mycelium/component'
+import { EXIT_OK, type ResultOf } from '@mycelium/component'
 import {
   type Act,
   type AddCommand,
@@ -17,6 +17,7 @@ import type { ACTIONS } from './cli-actions.ts'
 import type { Named } from './client.ts'
 import { ACCESS_COMMANDS, type Commands } from './commands.ts'
 
+type Revoked = ResultOf<Commands['key.remove']>
 type Limit = number | 'none'
 
 interface Limits extends Named {
@@ -110,7 +111,7 @@ function changing(noun: string, outcome: string) {
   return {
     arguments: { name: ['<name>', `name of the ${noun}`] },
     value: (_: unknown, { name }: Named) => ({ name }),
-    sentence: ({ delegations }: { readonly delegations?: string[] }, { name }: Named) =>
+    sentence: ({ delegations }: Revoked, { name }: Named) =>
       `The ${noun} ${name} is ${outcome}.` +
       (delegations ? ` These delegations have ended: ${delegations.join(', ')}.` : ''),
   } as const

@@ -1,8 +1,9 @@
+import type { StateService } from '@mycelium/component'
 import { expect, it } from 'vitest'
 import { admitDelegated, delegate } from '../../src/component/named-caller.ts'
 import { hashOf } from '../../src/component/tokens.ts'
 import { DELEGATIONS_OF_PERSON_MAX } from '../../src/constants.ts'
-import { callWith, contextOf, FORBIDDEN, openAccess } from './access-kit.ts'
+import { callWith, FORBIDDEN, openAccess } from './access-kit.ts'
 
 const WORK = { id: 'random', purpose: 'follow.shop' }
 const NAME = 'ann/follow.shop'
@@ -11,7 +12,7 @@ const NAME = 'ann/follow.shop'
 async function openWithDelegation(isByLogin = true) {
   const opened = await openAccess(['full'])
   const { one, logIn } = opened
-  const node = await contextOf(one)
+  const node = await one.contextWith<StateService>(['state'])
   const ann = await logIn('ann', 'default=admin')
   const caller = { name: 'ann', keyHash: isByLogin ? hashOf(ann) : '' }
   await delegate(node, WORK, caller, {})

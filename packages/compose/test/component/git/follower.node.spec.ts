@@ -4,6 +4,7 @@ import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { localCall } from '../../../src/component/call.ts'
 import type { Input } from '../../../src/component/commands.ts'
 import { followFindings } from '../../../src/component/git/describe.ts'
+import { hashEnv } from '../../../src/component/git/env-hash.ts'
 import { Follower } from '../../../src/component/git/follower.ts'
 import type { Following } from '../../../src/component/git/schemas.ts'
 import { projectLines } from '../../../src/component/project-lines.ts'
@@ -186,7 +187,9 @@ describe.skipIf(CANNOT_FETCH)(`a followed repository ${NEEDS}`, () => {
     const { kit } = await follow()
     const stored = async () => JSON.stringify(await kit.setAccounts({}))
     expect(await stored()).toContain('follow.shop')
-    await (by === 'its removal' ? kit.finish(kit.run('project.remove', { name })) : kit.deploy())
+    await (by === 'its removal'
+      ? kit.finish(kit.run('project.remove', { name, volumes: true }))
+      : kit.deploy())
     expect(await stored()).not.toContain('follow.shop')
   })
 
@@ -217,13 +220,13 @@ describe.skipIf(CANNOT_FETCH)(`a followed repository ${NEEDS}`, () => {
 
   it('stops a commit if the guest has changed the file of --env-file', async () => {
     const ports = 'ports: ["${PORT}"]'
-    const { kit, stored, push, rewrite } = await follow(undefined, { env: 'PORT=8080:80' })
-    await kit.setAccounts(annWith('default=admin', 'network=admin'))
-    const { envHash, id } = (await stored()).following!
-    // This gives the guest another text, and the record its former hash.
     const env = 'PORT=127.0.0.1:2375:80'
-    await kit.run('project.deploy-git', { ...kit.https, credential: 'hunter2', follow: true, env })
-    await rewrite({ envHash, id })
+    const { kit, stored, push, rewrite } = await follow(undefined, { env })
+    await kit.setAccounts(annWith('default=admin', 'network=admin'))
+    const following = (await stored()).following!
+    expect(following.envHash).toBe(await hashEnv(env, following))
+    // The record now says that another text was given than the one that the guest has.
+    await rewrite({ envHash: await hashEnv('PORT=8080:80', following) })
     expect(await push(shopWith('nginx:2', ports))).toContain('its guest has another file')
   })
 
