@@ -274,6 +274,8 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
       append('export const k = defineFindings({})'),
       'findings-in-their-file',
     ],
+    ['remedy in a text', shell('label'), append("export const t = 'To do: x'"), 'no-remedy-label'],
+    ['lost remedy', shell('fix'), append('throw new UsageError(toDo())'), 'remedy-is-a-field'],
     ['long line', shell('line'), append(`// ${'x'.repeat(100)}`), 'max-len'],
     [
       'long function',

@@ -17,17 +17,15 @@ const FORMER_WORD = '/(^door|^house|Door|House)s?([A-Z]|$)|(^|_)(DOOR|HOUSE)S?(_
 /** The names that `@mycelium/spores/component` still exports for users of earlier releases. */
 const STORE_NAME = '/Store|Record|Codec|Holders|SealedCopies|[sS]hared?Key/'
 
-/** The formatter wraps code, but leaves long comments and strings as they are. */
-const maxLen: Rule = {
-  create: (context) => ({
-    Program: () => {
-      for (const [index, text] of context.sourceCode.lines.entries()) {
-        if (text.length <= COLUMNS_MAX || [...text].length <= COLUMNS_MAX) continue
-        const message = `This line has more than ${COLUMNS_MAX} columns.`
-        context.report({ message, loc: { line: index + 1, column: COLUMNS_MAX } })
-      }
-    },
-  }),
+function forbidLines(isForbidden: (text: string) => boolean, message: string): Rule {
+  return {
+    create: (context) => ({
+      Program: () => {
+        for (const [index, text] of context.sourceCode.lines.entries())
+          if (isForbidden(text)) context.report({ message, loc: { line: index + 1, column: 0 } })
+      },
+    }),
+  }
 }
 
 function forbid(selector: string, message: string): Rule {
@@ -35,7 +33,22 @@ function forbid(selector: string, message: string): Rule {
 }
 
 const rules: Readonly<Record<string, Rule>> = {
-  'max-len': maxLen,
+  // The formatter wraps code, but leaves long comments and strings as they are.
+  'max-len': forbidLines(
+    (text) => text.length > COLUMNS_MAX && [...text].length > COLUMNS_MAX,
+    `This line has more than ${COLUMNS_MAX} columns.`,
+  ),
+  'no-remedy-label': forbidLines(
+    (text) => text.includes('To do:'),
+    'Give the remedy as a field: see "Errors and remedies" in CONTRIBUTING.md.',
+  ),
+  'remedy-is-a-field': forbid(
+    [
+      'NewExpression[callee.name=/.Error$/][arguments.0.callee.name="toDo"]',
+      'ImportSpecifier[imported.name="splitRemedy"]',
+    ].join(', '),
+    'Pass the field `remedy` on, and do not search a message for it.',
+  ),
   'no-export-all': forbid('ExportAllDeclaration', 'Name what is exported.'),
   'no-recursive-readdir': forbid(
     'CallExpression[callee.name=/^readdir/] > ObjectExpression > [key.name="recursive"]',

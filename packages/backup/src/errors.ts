@@ -62,7 +62,7 @@ export class BackupNoResticError extends KnownError<typeof BackupNoResticError> 
   readonly program: 'restic' | 'rclone'
 
   constructor(program: BackupNoResticError['program']) {
-    super(`${program} is not installed. To do: sudo apt-get install ${program}`)
+    super(`${program} is not installed`, { remedy: `sudo apt-get install ${program}` })
     this.program = program
   }
 }

@@ -1,11 +1,11 @@
-import { KnownError } from '@mycelium/interface/errors'
+import { advise, KnownError } from '@mycelium/interface/errors'
 
 /** A program or a driver that the engine needs is not installed. */
 export class CephProgramError extends KnownError<typeof CephProgramError> {
   static readonly kind = { name: 'CephProgramError', code: 'ERR_CEPH_PROGRAM' } as const
 
   constructor({ what, debianPackage }: Readonly<Record<'what' | 'debianPackage', string>>) {
-    super(`${what} is missing. To do: apt install ${debianPackage}`)
+    super(`${what} is missing`, { remedy: `apt install ${debianPackage}` })
   }
 }
 
@@ -18,16 +18,20 @@ export class CephDeniedError extends KnownError<typeof CephDeniedError> {
     what: 'key' | 'key-type' | 'rights',
   ) {
     const messages = {
-      key:
-        `Ceph rejects the key of client.${user}. To do: give "ceph add" the user's name ` +
-        `and the output of ceph auth get client.${user}`,
-      'key-type':
+      key: advise(
+        `Ceph rejects the key of client.${user}`,
+        `give "ceph add" the user's name ` + `and the output of ceph auth get client.${user}`,
+      ),
+      'key-type': advise(
         `the key of client.${user} has the type aes256k, which this machine's Ceph client does ` +
-        'not know. To do: install the client of Ceph 19.2.6, 20.2.4 or newer, or allow the type ' +
-        'aes in the cluster and give "ceph add" such a key',
-      rights:
-        `client.${user} lacks a right in Ceph. To do: ceph auth caps client.${user} ` +
-        `mon 'profile rbd' osd 'profile rbd pool=${pool}'`,
+          'not know',
+        'install the client of Ceph 19.2.6, 20.2.4 or newer, or allow the type ' +
+          'aes in the cluster and give "ceph add" such a key',
+      ),
+      rights: advise(
+        `client.${user} lacks a right in Ceph`,
+        `ceph auth caps client.${user} ` + `mon 'profile rbd' osd 'profile rbd pool=${pool}'`,
+      ),
     }
     super(messages[what])
   }
@@ -38,10 +42,9 @@ export class CephUnreachableError extends KnownError<typeof CephUnreachableError
   static readonly kind = { name: 'CephUnreachableError', code: 'ERR_CEPH_UNREACHABLE' } as const
 
   constructor(monitors: readonly string[]) {
-    super(
-      `Ceph is unreachable at ${monitors.join(', ')}. ` +
-        'To do: check its monitors, and the network to them',
-    )
+    super(`Ceph is unreachable at ${monitors.join(', ')}`, {
+      remedy: 'check its monitors, and the network to them',
+    })
   }
 }
 

@@ -39,7 +39,7 @@ export async function checkMachine(clusterRange: Range): Promise<void> {
     const clash = addresses.find(({ local }) => isIn(clusterRange, parseIpv4Lenient(local) ?? -1))
     if (!clash || ifname === NETWORK_NAME) continue
     const why = `${ifname} has ${clash.local}, and ${formatRange(clusterRange)} is for pods`
-    throw new CniSystemError(`${why}. To do: give that network another range`)
+    throw new CniSystemError(why, { remedy: 'give that network another range' })
   }
   await run('nft', ['--version'])
   await run('nsenter', ['--version'])

@@ -2,7 +2,7 @@ import { join, resolve } from 'node:path'
 import { lockFolder, openPrivateFolder } from '@mycelium/disk'
 import { PASST_GID } from '@mycelium/gateway'
 import type { NodeId } from '@mycelium/interface'
-import { messageOf } from '@mycelium/interface/errors'
+import { messageOf, toDo } from '@mycelium/interface/errors'
 import { formatIpv4, parseIpv4 } from '@mycelium/interface/ipv4'
 import { Serial } from '@mycelium/interface/serial'
 import { REPAIR_MS, RETRY_MS } from './constants.ts'
@@ -151,7 +151,7 @@ export class KernelPodNetwork implements PodNetwork {
     const status = { trouble: this.#trouble, pods: this.#saved.attachments.length, machines }
     const fault = this.#firewall.fault ?? this.#flowsFault
     if (this.#trouble !== undefined || !fault) return status
-    return { ...status, trouble: `${fault.message}. To do: ${fault.fix}`, fault }
+    return { ...status, trouble: toDo(fault.message, fault.fix), fault }
   }
 
   stop(): Promise<void> {

@@ -1,6 +1,7 @@
 /** Runs the external programs that configure the kernel. */
 import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { toDo } from '@mycelium/interface/errors'
 import { CniSystemError } from './errors.ts'
 
 /** The shim binary. The same relative path works from src/, dist/ and the node's bundle. */
@@ -25,7 +26,7 @@ export function run(
       if (!cause) return resolve(printed)
       const why =
         cause.code === 'ENOENT' && name !== 'shim'
-          ? `is missing. To do: install it (apt install ${PACKAGES[name]})`
+          ? toDo('is missing', `install it (apt install ${PACKAGES[name]})`)
           : `failed: ${(said || cause.message)
               .trim()
               .replaceAll(/[\s^]+/g, ' ')

@@ -38,9 +38,7 @@ export async function readState(folder: string): Promise<SavedState> {
     }
   } catch (cause) {
     const fix = 'delete it, and the pods of this machine'
-    throw new CniSystemError(`${path} cannot be read: ${messageOf(cause)}. To do: ${fix}`, {
-      cause,
-    })
+    throw new CniSystemError(`${path} cannot be read: ${messageOf(cause)}`, { cause, remedy: fix })
   }
 }
 

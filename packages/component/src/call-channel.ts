@@ -3,10 +3,11 @@
  * a JSON head (four bytes, big-endian), that head, and raw bytes.
  */
 import type { AbortOptions } from '@mycelium/interface'
+import type { Advised } from '@mycelium/interface/errors'
 import { unlessAborted } from '@mycelium/interface/system'
 import { RemoteError } from './client/remote-error.ts'
 import { codeOf, NotReadyError } from './errors.ts'
-import { firstOf, withRemedy } from './remedy.ts'
+import { explainError, firstOf } from './remedy.ts'
 
 /** The most requests that a server works on at once. It reads no further ones meanwhile. */
 const RUNNING_MAX = 64
@@ -38,7 +39,7 @@ export type CallHandler = (
 interface Head {
   readonly id: number
   readonly value?: unknown
-  readonly failure?: { readonly code: string; readonly message: string }
+  readonly failure?: Advised & { readonly code: string }
 }
 
 /** The calling end of a pipe, which it owns. */
@@ -110,7 +111,7 @@ export async function serveCalls(pipe: CallPipe, handle: CallHandler): Promise<v
     const response = await handle({ value, bytes }, gone.signal).then(
       (result) => encode({ id, value: result?.value }, result?.bytes),
       (error: unknown) => {
-        return encode({ id, failure: { code: codeOf(firstOf(error)), message: withRemedy(error) } })
+        return encode({ id, failure: { code: codeOf(firstOf(error)), ...explainError(error) } })
       },
     )
     await pipe.send(response)

@@ -24,6 +24,8 @@ export interface LoadedComponent extends AsyncDisposable {
   readonly isBusy: boolean
   /** The message of a check that fails. Its checks do not affect the node's readiness. */
   readonly failedCheck: string | undefined
+  /** The remedy that this message shows. */
+  readonly remedy?: string | undefined
   /** The message of its first uncaught error, after which it should be stopped. */
   readonly uncaught: string | undefined
 }

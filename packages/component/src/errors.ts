@@ -1,5 +1,5 @@
 /** The errors that any command of a node may report. */
-import { KnownError } from '@mycelium/interface/errors'
+import { type Advised, KnownError, type RemedyOptions } from '@mycelium/interface/errors'
 import { CODE_OF_UNCODED } from './constants.ts'
 
 /** The command line is invalid or names something that does not exist. */
@@ -26,13 +26,12 @@ export class ForbiddenError extends KnownError<typeof ForbiddenError> {
  */
 export class NotReadyError extends KnownError<typeof NotReadyError> {
   static readonly kind = { name: 'NotReadyError', code: 'ERR_NODE_NOT_READY' } as const
-  /** How to fix the problem, if known. The message ends with it. */
+  /** The same as `remedy`, under the name of earlier releases. */
   readonly fix: string | undefined
 
-  constructor(problem: string, options: ErrorOptions & { readonly fix?: string } = {}) {
-    const { fix, ...rest } = options
-    super(fix === undefined ? problem : `${problem}. To do: ${fix}`, rest)
-    this.fix = fix
+  constructor(problem: string | Advised, options: RemedyOptions & { readonly fix?: string } = {}) {
+    super(problem, { remedy: options.fix, ...options })
+    this.fix = this.remedy
   }
 }
 
@@ -70,7 +69,7 @@ export class NotRunningError extends KnownError<typeof NotRunningError> {
   static readonly kind = { name: 'NotRunningError', code: 'ERR_NODE_NOT_RUNNING' } as const
 
   constructor(socket: string, options?: ErrorOptions) {
-    super(`no node runs here: nothing answers on ${socket}. To do: mycelium up`, options)
+    super(`no node runs here: nothing answers on ${socket}`, { ...options, remedy: 'mycelium up' })
   }
 }
 
@@ -79,7 +78,7 @@ export class ShutDownError extends KnownError<typeof ShutDownError> {
   static readonly kind = { name: 'ShutDownError', code: 'ERR_NODE_SHUT_DOWN' } as const
 
   constructor() {
-    super('this node is shut down. To do: mycelium resume --all')
+    super('this node is shut down', { remedy: 'mycelium resume --all' })
   }
 }
 
@@ -93,7 +92,8 @@ export class SilentError extends KnownError<typeof SilentError> {
   constructor(socket: string, seconds: number) {
     super(
       `the daemon does not answer on ${socket}: no response in ${seconds} s, so the outcome ` +
-        'is unknown. To do: check whether the daemon is paused, or restart it',
+        'is unknown',
+      { remedy: 'check whether the daemon is paused, or restart it' },
     )
   }
 }

@@ -226,7 +226,7 @@ export type {
   TrustedKeys,
 } from './releases.ts'
 export { mayWriteFormat, offersOfFormats } from './later-formats.ts'
-export { firstOf, NEEDS_FULL_NODE, type RemedyOf, withRemedy } from './remedy.ts'
+export { explainError, firstOf, NEEDS_FULL_NODE, type RemedyOf, withRemedy } from './remedy.ts'
 export type {
   Check,
   ComponentStatus,

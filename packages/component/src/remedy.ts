@@ -1,5 +1,6 @@
 /** Adds advice to error messages, for failing disks and damaged files in the data directory. */
 import { diskRefusalOf } from '@mycelium/disk'
+import { advise, type Advised, advisedOf, toDo } from '@mycelium/interface/errors'
 import { OF_DISKS } from './constants.ts'
 
 /**
@@ -13,15 +14,24 @@ export type RemedyOf = (error: Error & { readonly path?: string }) => string | u
  *
  * @param remedyOf - gives the advice for errors that are not disk errors
  */
-export function withRemedy(thrown: unknown, remedyOf?: RemedyOf): string {
+export function explainError(thrown: unknown, remedyOf?: RemedyOf): Advised {
   const error = firstOf(thrown)
-  if (!(error instanceof Error)) return String(error)
+  if (!(error instanceof Error)) return { message: String(error) }
+  const own = advisedOf(error)
+  if (own.remedy !== undefined) return own
   const { message } = error
-  if (message.includes('To do: ')) return message
   const refusal = diskRefusalOf(error)
   const cause = refusal === undefined || message.includes(refusal.words) ? '' : `: ${refusal.words}`
   const remedy = refusal === undefined ? remedyOf?.(error) : OF_DISKS[refusal.kind]
-  return remedy === undefined ? message : `${message}${cause}. To do: ${remedy}`
+  if (remedy === undefined) return own
+  // A message that repeats another one, or is of an earlier release, may show a remedy already.
+  if (message.includes(toDo('', remedy))) return { message, remedy }
+  return message.includes(toDo('', '')) ? own : advise(`${message}${cause}`, remedy)
+}
+
+/** Returns the message of {@link explainError}, for text that is only shown. */
+export function withRemedy(thrown: unknown, remedyOf?: RemedyOf): string {
+  return explainError(thrown, remedyOf).message
 }
 
 /**

@@ -22,6 +22,8 @@ export interface Check {
   readonly name: string
   readonly ok: boolean
   readonly message: string
+  /** The remedy that the message shows. It becomes the `fix` of the finding `check-failed`. */
+  readonly remedy?: string | undefined
 }
 
 /** Something that is wrong on one machine, found by a check of the thing itself. */

@@ -39,6 +39,14 @@ test("a handler's error keeps its code and message, and the pipe stays open", as
   expect(client.ended.aborted).toBe(false)
 })
 
+test("a handler's error keeps its remedy as a field", async () => {
+  const { client } = connect(() => Promise.reject(new ConflictError('no', { remedy: 'wait' })))
+  await expect(client.call({})).rejects.toMatchObject({
+    message: 'no. To do: wait',
+    remedy: 'wait',
+  })
+})
+
 test('an abort ends one wait, and the end of the pipe ends calls and handlers', async () => {
   const { client, served } = connect(
     (_, signal) => new Promise((resolve) => signal.addEventListener('abort', () => resolve())),

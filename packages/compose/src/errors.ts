@@ -1,5 +1,5 @@
 import { KnownError, messageOf } from '@mycelium/interface/errors'
-import { type Finding, findingLine, inReadingOrder } from './core/read/outline.ts'
+import { type Remark, findingLine, inReadingOrder } from './core/read/outline.ts'
 
 /** A project's files have settings that cannot work. The message has a line for each. */
 export class ProjectRefusedError extends KnownError<typeof ProjectRefusedError> {
@@ -8,9 +8,9 @@ export class ProjectRefusedError extends KnownError<typeof ProjectRefusedError> 
     code: 'ERR_COMPOSE_PROJECT_REFUSED',
   } as const
   /** All findings, including the warnings, which often explain the cause. */
-  readonly findings: readonly Finding[]
+  readonly findings: readonly Remark[]
 
-  constructor(findings: readonly Finding[]) {
+  constructor(findings: readonly Remark[]) {
     const ordered = inReadingOrder(findings)
     super(
       ordered
@@ -33,10 +33,9 @@ export class PasswordMissingError extends KnownError<typeof PasswordMissingError
 
   constructor(names: readonly string[], why: string) {
     const [verb, pronoun] = names.length === 1 ? ['is', 'it'] : ['are', 'each']
-    super(
-      `${names.join(', ')} ${verb} not set, but ${why}. ` +
-        `To do: set ${pronoun} in .env; ${names[0]}= leaves it empty`,
-    )
+    super(`${names.join(', ')} ${verb} not set, but ${why}`, {
+      remedy: `set ${pronoun} in .env; ${names[0]}= leaves it empty`,
+    })
     this.names = names
   }
 }
@@ -84,7 +83,9 @@ export class NoEarlierVersionError extends KnownError<typeof NoEarlierVersionErr
   } as const
 
   constructor(why: string) {
-    super(`the project has no earlier version: ${why}. To do: deploy the files that you want`)
+    super(`the project has no earlier version: ${why}`, {
+      remedy: 'deploy the files that you want',
+    })
   }
 }
 

@@ -46,7 +46,9 @@ export {
   ProjectRefusedError,
 } from './errors.ts'
 export type { BridgeChange } from './engine/networks.ts'
-export type { Finding } from './core/read/outline.ts'
+export type { Remark } from './core/read/outline.ts'
+/** @deprecated Use `Remark`. */
+export type { Remark as Finding } from './core/read/outline.ts'
 export type { ShareLocation, ShareProtocol } from './core/shares/share-location.ts'
 export type { KnownShare, ShareMount, ShareUse } from './core/shares/share-mount.ts'
 export type { ReadProjectInit } from './read/read-init.ts'

@@ -14,6 +14,7 @@ import {
   TEMPORARY_SUFFIX,
 } from '@mycelium/disk'
 import { GrpcError, type Status } from '@mycelium/grpc'
+import { toDo } from '@mycelium/interface/errors'
 
 /** The errors that tell the kubelet that nothing is mounted. After any other, it unstages. */
 const FINAL: Readonly<Record<string, Status>> = {
@@ -183,7 +184,7 @@ export class Mounts {
     if (errorText === undefined) return
     const [, code = ''] = /"code": ?"(\w+)"/.exec(printed) ?? []
     // Drop the advice to unmount: the other machine's kubelet does that once its pod is gone.
-    const message = errorText.replace(/^mycelium: /, '').replace(/ To do: there, .*/, '')
+    const [message = ''] = errorText.replace(/^mycelium: /, '').split(` ${toDo('', 'there, ')}`)
     throw new GrpcError(FINAL[code] ?? 'UNAVAILABLE', message)
   }
 }

@@ -10,7 +10,7 @@ import { GuestImageError, prepareGuestImage, probeApt } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { checkGuestPath } from '@mycelium/vms'
-import { examine, type DoctorFacts, type DoctorReport, type Finding } from './core/doctor.ts'
+import { examine, type DoctorFacts, type DoctorReport, type CheckResult } from './core/doctor.ts'
 import { createDemoFolder } from './demo/folder.ts'
 import { whyNotContained } from './drill/contained.ts'
 
@@ -133,7 +133,7 @@ async function findSystem(): Promise<Omit<DoctorFacts, keyof GuestFacts>> {
   }
 }
 
-async function attempt<Value>(work: () => Promise<Value>): Promise<Finding<Value>> {
+async function attempt<Value>(work: () => Promise<Value>): Promise<CheckResult<Value>> {
   try {
     return { value: await work() }
   } catch (error) {
@@ -149,7 +149,7 @@ function withoutFix(message: string, fix: string): string {
   return message.slice(0, -fix.length).replace(/\. To [a-z ]+: $/, '')
 }
 
-function map<From, To>(finding: Finding<From>, change: (value: From) => To): Finding<To> {
+function map<From, To>(finding: CheckResult<From>, change: (value: From) => To): CheckResult<To> {
   return 'value' in finding ? { value: change(finding.value) } : finding
 }
 

@@ -5,7 +5,9 @@
  * @packageDocumentation
  */
 export { type AlertStep, FindingAges, type Incident, nextAlert } from './core/alerts.ts'
-export type { Finding, MachineFacts, NetworkFacts, Survey } from './core/facts.ts'
+export type { MachineFacts, NetworkFacts, Survey, VerdictFinding } from './core/facts.ts'
+/** @deprecated Use `VerdictFinding`. */
+export type { VerdictFinding as Finding } from './core/facts.ts'
 export { describeEvent, mergeEvents, type NetworkEvent } from './core/merge-events.ts'
 export {
   type MachineOverview,

@@ -35,10 +35,10 @@ export class TapError extends KnownError<typeof TapError> {
     fields: { readonly name: string; readonly reason: string; readonly fix: string },
     options?: ErrorOptions,
   ) {
-    super(
-      `TAP interface ${fields.name} is unavailable: ${fields.reason}. To do: ${fields.fix}`,
-      options,
-    )
+    super(`TAP interface ${fields.name} is unavailable: ${fields.reason}`, {
+      ...options,
+      remedy: fields.fix,
+    })
     this.reason = fields.reason
     this.fix = fields.fix
   }
@@ -49,6 +49,6 @@ export class PasstMissingError extends KnownError<typeof PasstMissingError> {
   static readonly kind = { name: 'PasstMissingError', code: 'ERR_GATEWAY_NO_PASST' } as const
 
   constructor(options?: ErrorOptions) {
-    super('passt is not installed. To do: sudo apt-get install passt', options)
+    super('passt is not installed', { ...options, remedy: 'sudo apt-get install passt' })
   }
 }

@@ -100,7 +100,9 @@ export async function orderCertificate(
   for (const name of leftRecordsIn(errors)) options.onLeftRecord?.(name)
   if (child.exitCode === 0) return output
   if (child.exitCode === EXIT_MISSING)
-    throw new AcmeError(`acme.sh lacks a program. To do: sudo apt-get install ${output.trim()}`)
+    throw new AcmeError('acme.sh lacks a program', {
+      remedy: `sudo apt-get install ${output.trim()}`,
+    })
   const reason = reasonOf(errors, Object.values(credentials)) || 'it did not finish in time'
   throw new AcmeError(`acme.sh has failed: ${reason}`)
 }

@@ -13,7 +13,7 @@ export class GuestImageError extends KnownError<typeof GuestImageError> {
     fields: { readonly reason: string; readonly fix: string; readonly isOffline?: boolean },
     options?: ErrorOptions,
   ) {
-    super(`no guest image: ${fields.reason}. To do: ${fields.fix}`, options)
+    super(`no guest image: ${fields.reason}`, { ...options, remedy: fields.fix })
     this.isOffline = fields.isOffline ?? false
     this.reason = fields.reason
     this.fix = fields.fix

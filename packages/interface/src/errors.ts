@@ -1,9 +1,35 @@
 import type { FencingEpoch, NodeId, Revision } from './base.ts'
+import { advise, type Advised } from './remedy.ts'
+
+export {
+  advise,
+  type Advised,
+  advisedOf,
+  joinClauses,
+  prefixed,
+  quoteForeign,
+  toDo,
+  withoutRemedy,
+} from './remedy.ts'
+
+export interface RemedyOptions extends ErrorOptions {
+  /** What to do about the error. */
+  readonly remedy?: string | undefined
+}
 
 /** An error a caller may branch on. Match `code`, never `message`. */
 export abstract class CodedError<Code extends string = string> extends Error {
   abstract override get name(): string
   abstract readonly code: Code
+  /** What to do about it, if that is known. The message shows it too. */
+  declare readonly remedy?: string
+
+  /** @param said - the cause, to which `options.remedy` is added, or a message with its remedy */
+  constructor(said: string | Advised = '', options?: RemedyOptions) {
+    const { message, remedy } = typeof said === 'string' ? advise(said, options?.remedy) : said
+    super(message, options)
+    if (remedy !== undefined) this.remedy = remedy
+  }
 }
 
 /** An error class whose instances all have the same name and code. */
@@ -180,7 +206,7 @@ export class TransportRefusedError extends KnownError<typeof TransportRefusedErr
 export class KeyValueUnavailableError extends KnownError<typeof KeyValueUnavailableError> {
   static readonly kind = { name: 'KeyValueUnavailableError', code: 'ERR_KV_UNAVAILABLE' } as const
 
-  constructor(why: string, options?: ErrorOptions) {
+  constructor(why: string, options?: RemedyOptions) {
     super(`the state is unavailable: ${why}`, options)
   }
 }
@@ -192,7 +218,7 @@ export class KeyValueOutcomeUnknownError extends KnownError<typeof KeyValueOutco
     code: 'ERR_KV_OUTCOME_UNKNOWN',
   } as const
 
-  constructor(why: string, options?: ErrorOptions) {
+  constructor(why: string, options?: RemedyOptions) {
     super(`the outcome is unknown: ${why}`, options)
   }
 }
@@ -250,7 +276,7 @@ export class KeyValueTooLargeError extends KnownError<typeof KeyValueTooLargeErr
 export class KeyValueDeniedError extends KnownError<typeof KeyValueDeniedError> {
   static readonly kind = { name: 'KeyValueDeniedError', code: 'ERR_KV_DENIED' } as const
 
-  constructor(why: string, options?: ErrorOptions) {
+  constructor(why: string, options?: RemedyOptions) {
     super(`not allowed: ${why}`, options)
   }
 }

@@ -13,7 +13,7 @@ import { createWorld, type SimulationResult, type World } from '@mycelium/simula
 import {
   beginDrain,
   beginResume,
-  type Finding,
+  type DrainFinding,
   mayReboot,
   nextReboot,
   stepDrain,
@@ -209,7 +209,7 @@ class Run {
     yield
     const network = this.#network
     const waits = network.on.includes(node) ? network.waits(node) : ['off']
-    const finding: Finding =
+    const finding: DrainFinding =
       drain.phase === 'resuming' ? { type: 'returning', waits } : this.#check(record, node)
     const { deaths } = network
     const isLenient = this.#mistake === 'one accepted loss accepts all' && drain.accepted.length > 0
@@ -230,7 +230,7 @@ class Run {
     if (step.action === 'reboot') this.#reboot(node)
   }
 
-  #check(record: TurnRecord, node: string): Extract<Finding, { type: 'leaving' }> {
+  #check(record: TurnRecord, node: string): Extract<DrainFinding, { type: 'leaving' }> {
     const { isOn, boots } = this.#network.machines.find((one) => one.node === node) ?? assert.fail()
     const gone =
       this.#mistake === 'machines drained for good count' ? [node] : leavingWith(record, node)

@@ -10,6 +10,7 @@ import {
   createAuditLog,
   verifyAudit,
 } from '@mycelium/identity'
+import { toDo } from '@mycelium/interface/errors'
 import { remedyOfAudit } from './component/words.ts'
 
 const ASIDE = '.aside-'
@@ -48,7 +49,7 @@ export async function verifyAuditFolder(
     const { file = '', message } = verdict
     return {
       ok: false,
-      message: `${join(folder, file)}: ${message}. To do: ${remedyOfAudit(folder)}`,
+      message: toDo(`${join(folder, file)}: ${message}`, remedyOfAudit(folder)),
     }
   }
   const names = await readdir(dirname(folder))
@@ -56,8 +57,10 @@ export async function verifyAuditFolder(
   if (aside === undefined) {
     return { ok: true, message: 'the audit log is intact: no entry was removed or changed' }
   }
-  const message =
+  const message = toDo(
     `an earlier audit log was damaged or changed, and is in ${join(dirname(folder), aside)}; ` +
-    'the current log is intact. To do: find the cause, then move the old log elsewhere'
+      'the current log is intact',
+    'find the cause, then move the old log elsewhere',
+  )
   return { ok: false, message }
 }

@@ -4,7 +4,8 @@ export { type DelayedGuest, delayTroubleOf, ignoredDelay } from './core/delay-te
 export { allowedCpusIn } from './core/host-tuning.ts'
 export { linkLines } from './core/link-estimate.ts'
 export { isElastic, largestGuest } from './core/vm-memory.ts'
-export { serviceStateOf, type VmProtection } from './core/service-state.ts'
+export { lackFields, lacksIn } from './core/plan-lacks.ts'
+export { serviceMessageOf, serviceStateOf, type VmProtection } from './core/service-state.ts'
 export {
   answerWith,
   type GuestPathResult,

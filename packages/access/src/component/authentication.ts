@@ -24,7 +24,9 @@ export interface KeylessCaller {
 export function keyOf({ clock }: Context, accounts: Accounts, hash: string): Key {
   const key = validKeys(accounts, clock.unixMs()).find((one) => one.hash === hash)
   if (key) return key
-  throw new ForbiddenError('the key is unknown, used, expired or revoked. To do: ask for a new one')
+  throw new ForbiddenError('the key is unknown, used, expired or revoked', {
+    remedy: 'ask for a new one',
+  })
 }
 
 export class KeyAuthenticator {
@@ -58,7 +60,7 @@ export class KeyAuthenticator {
     const context = this.#context
     try {
       if (keyHash === undefined)
-        throw new ForbiddenError('the request has no key. To do: mycelium login')
+        throw new ForbiddenError('the request has no key', { remedy: 'mycelium login' })
       const current = this.#mayLookUp(keyHash) ? await context.store.tryRead() : undefined
       // A browser forgets a key that is refused, so only the leader's state may call it unknown.
       if (!current && !context.store.cached.keys.some(({ hash }) => hash === keyHash))

@@ -1,6 +1,7 @@
 /** Implements the commands for the network's CA. */
 import { type ResultOf, UsageError } from '@mycelium/component'
 import { confirm } from '@mycelium/component/cli'
+import { toDo } from '@mycelium/interface/errors'
 import { type Action, runCommand } from './client.ts'
 import type { Commands } from './commands.ts'
 
@@ -40,7 +41,7 @@ export const replaceCa: Action<{ readonly yes?: boolean }> = async (options, con
     'If you use SSH, replace the line in known_hosts: mycelium ssh',
     ...renewalSteps(ca),
   ]
-  const done = `The CA is now "${ca.name}", with the SHA-256 ${ca.fingerprint}. To do:`
+  const done = toDo(`The CA is now "${ca.name}", with the SHA-256 ${ca.fingerprint}`, '').trimEnd()
   return [ca, [done, ...steps.map((step) => `  ${context.typed(step)}`)]]
 }
 

@@ -45,9 +45,9 @@ export const login: Action<LoginOptions> = async (options, context) => {
   const folder = contextFolderOf(options, name)
   // A recursive mkdir returns nothing if the directory exists.
   if ((await mkdir(folder, { recursive: true, mode: 0o700 })) === undefined) {
-    throw new ConflictError(
-      `there is a context ${name} already. To do: give --name, or mycelium context remove ${name}`,
-    )
+    throw new ConflictError(`there is a context ${name} already`, {
+      remedy: `give --name, or mycelium context remove ${name}`,
+    })
   }
   const save = (secret: string): Promise<void> =>
     writeStateFile(

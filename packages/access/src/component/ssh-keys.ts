@@ -64,8 +64,8 @@ export class SshKeys {
       const others = now.keys.filter((key) => key.name !== name || key.hash !== fingerprint)
       if (others.some(({ hash }) => hash === fingerprint))
         throw new ConflictError(
-          `this key has been added already, under another name or for another person. ` +
-            `To do: mycelium ssh remove ${fingerprint}`,
+          'this key has been added already, under another name or for another person',
+          { remedy: `mycelium ssh remove ${fingerprint}` },
         )
       if (others.some((key) => key.name === name))
         throw new ConflictError(`there is a key ${name} already`)

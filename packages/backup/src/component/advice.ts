@@ -1,4 +1,5 @@
 import type { NodeContext, RunningComponent, SharedState } from '@mycelium/component'
+import { toDo } from '@mycelium/interface/errors'
 import { BACKUPS_PREFIX, NO_TARGET_FIX } from './constants.ts'
 
 /** Creates the component that says in `status` that projects have no backup at all. */
@@ -12,7 +13,7 @@ export function createBackupAdvice({ state }: NodeContext & SharedState): Runnin
     status: () => ({
       fields: hasTarget
         ? {}
-        : { backupAdvice: `none: no project is backed up. To do: ${NO_TARGET_FIX}` },
+        : { backupAdvice: toDo('none: no project is backed up', NO_TARGET_FIX) },
     }),
   }
 }

@@ -1,5 +1,6 @@
 /** Finds out before a backup is due whether this node would refuse the target's directory. */
-import { type Finding, isFullNode, ReconcileLoop, withRemedy } from '@mycelium/component'
+import { explainError, type Finding, isFullNode, ReconcileLoop } from '@mycelium/component'
+import type { Advised } from '@mycelium/interface/errors'
 import { openAccess } from './access.ts'
 import type { Context } from './context.ts'
 import { FINDINGS } from './findings.ts'
@@ -13,7 +14,7 @@ const RECHECK_MS = 300_000
 
 export class DirectoryCheck {
   readonly #context: Context
-  #last: { readonly revision: string; readonly until: number; readonly why?: string } | undefined
+  #last: { readonly revision: string; readonly until: number; readonly why?: Advised } | undefined
 
   constructor(context: Context) {
     this.#context = context
@@ -46,7 +47,7 @@ export class DirectoryCheck {
     const open = (): Promise<RepositoryWorker> => RepositoryWorker.open(context, access, signal)
     this.#last = await checkTarget(context, { url, open }, { signal }).then(
       () => ({ revision, until: Infinity }),
-      (error: unknown) => ({ revision, until: clock.now() + RECHECK_MS, why: withRemedy(error) }),
+      (error: unknown) => ({ revision, until: clock.now() + RECHECK_MS, why: explainError(error) }),
     )
   }
 }

@@ -7,7 +7,7 @@ import {
   pathsOf,
   readPassword,
 } from '@mycelium/component/cli'
-import { messageOf } from '@mycelium/interface/errors'
+import { messageOf, toDo } from '@mycelium/interface/errors'
 import { BACKUPS } from './backups/commands.ts'
 import { storeLines } from './backups/describe.ts'
 import { BRIDGE_COMMANDS, type BridgeView } from './commands.ts'
@@ -131,8 +131,10 @@ async function ownLosses(
   const prefix = `bridge:${options.bridge}/`
   if (name === undefined ? !url.startsWith(prefix) : url !== prefix + name) return []
   return [
-    `this network can no longer make or restore its backups at ${url}. ` +
-      'To do: mycelium backup to URL',
+    toDo(
+      `this network can no longer make or restore its backups at ${url}`,
+      'mycelium backup to URL',
+    ),
   ]
 }
 

@@ -38,6 +38,7 @@ const exportView = z.lazy(() =>
     isHealthy: z.boolean().optional(),
     /** Why it is not healthy, or not offered. */
     problem: z.string().optional(),
+    remedy: z.string().optional(),
   }),
 )
 const importView = z.lazy(() =>
@@ -57,6 +58,7 @@ const bridgeView = z.lazy(() =>
     state: z.enum(['invited', 'connected', 'down']),
     /** Why it is down, and what to do. */
     problem: z.string().optional(),
+    remedy: z.string().optional(),
     holder: z.object({ node: nodeId, name: nameOfNode }).optional(),
     /** The addresses of the inviting side. Only that side has `port`, at which it listens. */
     addresses: texts,

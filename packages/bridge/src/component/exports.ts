@@ -1,5 +1,5 @@
 import { ReconcileLoop } from '@mycelium/component'
-import { messageOf } from '@mycelium/interface/errors'
+import { advisedOf, messageOf } from '@mycelium/interface/errors'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import type { BridgeExport } from '../exports.ts'
 import type { Context } from './context.ts'
@@ -16,6 +16,7 @@ export interface ExportHealth {
   readonly name: string
   readonly isHealthy?: boolean
   readonly problem?: string
+  readonly remedy?: string | undefined
 }
 
 interface OpenExport {
@@ -101,7 +102,10 @@ export class Exports implements AsyncDisposable {
       const before = open.health.isHealthy
       open.health = await withTimeout({ clock, ms: CHECK_MS_MAX, signal }, check).then(
         () => ({ name, isHealthy: true }),
-        (error: unknown) => ({ name, isHealthy: false, problem: messageOf(error) }),
+        (error: unknown) => {
+          const { message: problem, remedy } = advisedOf(error)
+          return { name, isHealthy: false, problem, remedy }
+        },
       )
       if (!signal.aborted && open.health.isHealthy !== before) this.#tell()
     })

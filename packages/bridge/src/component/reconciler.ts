@@ -66,7 +66,8 @@ export class Reconciler implements AsyncDisposable {
   get #downBridges(): Finding[] {
     const { store, clock } = this.#context
     return store.bridges.flatMap((bridge) => {
-      const { state, problem: why } = stateOf(clock, bridge, this.supervisors.of(bridge.name))
+      const { state, problem, remedy } = stateOf(clock, bridge, this.supervisors.of(bridge.name))
+      const why = problem && { message: problem, remedy }
       return state === 'down' && why ? FINDINGS.bridge({ bridge: bridge.name, why }) : []
     })
   }

@@ -1,6 +1,7 @@
 import type { Duplex } from 'node:stream'
 import { ForbiddenError, UsageError } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
+import type { Advised } from '@mycelium/interface/errors'
 import type { Context } from './context.ts'
 import { isGuest } from './guests.ts'
 import type { HolderService } from './peer-rpc.ts'
@@ -42,9 +43,10 @@ export class Supervisors implements AsyncDisposable {
   }
 
   /** Returns why an export fails, if it does and this node runs its bridge. */
-  problemOf({ bridge, name }: ImportName): string | undefined {
+  problemOf({ bridge, name }: ImportName): Advised | undefined {
     const supervisor = this.#all.get(this.#context.store.find(bridge)?.id ?? '')
-    return supervisor?.exportHealth.find((one) => one.name === name)?.problem
+    const { problem, remedy } = supervisor?.exportHealth.find((one) => one.name === name) ?? {}
+    return problem === undefined ? undefined : { message: problem, remedy }
   }
 
   /** @throws {UsageError} there is no such bridge */
@@ -66,7 +68,7 @@ export class Supervisors implements AsyncDisposable {
     const supervisor = this.of(bridge)
     // A command with the program's name would get the --context that has just failed.
     const fix = `run "bridge import ${bridge} ${name}" in this network`
-    const refusal = (): Error => new UsageError(`${name} is not imported. To do: ${fix}`)
+    const refusal = (): Error => new UsageError(`${name} is not imported`, { remedy: fix })
     if (!this.#importOf(imported)) throw refusal()
     const stream = await supervisor.open({ type: 'import', bridge, subject: name }, options)
     stream.on('error', () => {}).once('close', () => this.#streams.delete(stream))

@@ -1,5 +1,6 @@
 /** Derives what the commands return from the records and from what the holder reports. */
 import type { AbortOptions, Clock } from '@mycelium/interface'
+import { toDo } from '@mycelium/interface/errors'
 import { formatBridgeAddress } from '../addresses.ts'
 import type { BridgeView } from './commands.ts'
 import type { Context } from './context.ts'
@@ -13,9 +14,9 @@ export function stateOf(
   clock: Clock,
   { name, link: { peer, inviter } }: BridgeRecord,
   { problem, holderNode }: Pick<Supervisor, 'problem' | 'holderNode'>,
-): Pick<BridgeView, 'state' | 'problem'> {
+): Pick<BridgeView, 'state' | 'problem' | 'remedy'> {
   const down = (why: string, fix: string) =>
-    ({ state: 'down', problem: `${why}. To do: ${fix}` }) as const
+    ({ state: 'down', problem: toDo(why, fix), remedy: fix }) as const
   if (problem === undefined) return { state: 'connected' }
   if (holderNode === undefined)
     return down(problem, 'start or resume a full node. After a recovery, wait for a minute')

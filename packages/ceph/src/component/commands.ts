@@ -32,6 +32,7 @@ export const condition = z.lazy(() =>
   z.object({
     state: z.enum(['healthy', 'degraded', 'waiting', 'unavailable']),
     message: z.string(),
+    remedy: z.string().optional(),
   }),
 )
 

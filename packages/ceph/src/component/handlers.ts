@@ -40,10 +40,9 @@ export async function addCluster(
   const fsid = await testCluster(context, { ...given, key }, signal)
   const decide = (now: ClusterRecord | undefined) => {
     if (now && (now.fsid !== fsid || now.pool !== given.pool)) {
-      throw new ConflictError(
-        `this network uses the pool ${now.pool} of the cluster ${now.fsid}. ` +
-          'To do: to use another one, first mycelium ceph remove',
-      )
+      throw new ConflictError(`this network uses the pool ${now.pool} of the cluster ${now.fsid}`, {
+        remedy: 'to use another one, first mycelium ceph remove',
+      })
     }
     // A node that was revoked is no longer allowed.
     const holders = now ? USER_KEY.dueHoldersOf(context, now) : []
@@ -79,10 +78,9 @@ export async function removeCluster(
   const used = stored.find(({ usedOn }) => usedOn !== undefined)
   if (used) throw new ConflictError(`volume ${used.name} is on Ceph, and in use on ${used.usedOn}`)
   if (stored.length > 0 && !force) {
-    throw new ConflictError(
-      `Ceph has the volumes ${stored.map(({ name }) => name).join(', ')}. ` +
-        'To do: move or delete them, or give --force if the cluster is gone for good',
-    )
+    throw new ConflictError(`Ceph has the volumes ${stored.map(({ name }) => name).join(', ')}`, {
+      remedy: 'move or delete them, or give --force if the cluster is gone for good',
+    })
   }
   await store.update(CEPH_KEY, (now) => ({ value: undefined, isUnchanged: !now }), { signal })
   await provider.follow()

@@ -1,6 +1,6 @@
 import { NotReadyError, type Offer } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
-import { errorOf } from '@mycelium/interface/errors'
+import { advise, advisedOf, errorOf } from '@mycelium/interface/errors'
 import { Serial } from '@mycelium/interface/serial'
 import { unlessAborted } from '@mycelium/interface/system'
 import { StorageClosedError, StorageNoEngineError } from '@mycelium/storage'
@@ -58,7 +58,9 @@ export class NodeProvider implements CephProvider, AsyncDisposable {
 
   get offers(): Offer[] {
     const found = this.monitor?.condition
-    return found ? [{ service: SERVICE, details: { condition: [found.state, found.message] } }] : []
+    if (found === undefined) return []
+    const { state, message, remedy = [] } = found
+    return [{ service: SERVICE, details: { condition: [state, message, remedy].flat() } }]
   }
 
   get nodes(): NodeId[] {
@@ -85,12 +87,12 @@ export class NodeProvider implements CephProvider, AsyncDisposable {
   conditionOf(id?: string): StorageCondition {
     if (id !== undefined && this.monitor?.isMissing(id)) {
       const fix = 'see rbd trash list, or delete the volume and restore it from a backup'
-      return { state: 'unavailable', message: `its image is missing in Ceph. To do: ${fix}` }
+      return { state: 'unavailable', ...advise('its image is missing in Ceph', fix) }
     }
     // A node that cannot check the cluster reports what another one finds.
     const found = this.monitor?.condition ?? (this.record && this.#findings[0])
-    if (found) return { state: found.state, message: found.message }
-    if (this.failure !== undefined) return { state: 'unavailable', message: this.failure.message }
+    if (found) return { state: found.state, ...advisedOf(found) }
+    if (this.failure !== undefined) return { state: 'unavailable', ...advisedOf(this.failure) }
     return CEPH_UNCHECKED
   }
 
@@ -128,8 +130,8 @@ export class NodeProvider implements CephProvider, AsyncDisposable {
     const { directory, membership } = this.#context
     const own = this.monitor?.condition
     const others = directory.offersOf(SERVICE).flatMap(({ node, isReached, details }) => {
-      const [state, message] = details?.['condition'] ?? []
-      const { data } = condition.safeParse({ state, message })
+      const [state, message, remedy] = details?.['condition'] ?? []
+      const { data } = condition.safeParse({ state, message, ...(remedy && { remedy }) })
       return data && isReached && node !== membership.node ? { node, ...data } : []
     })
     return own ? [{ node: membership.node, ...own }, ...others] : others

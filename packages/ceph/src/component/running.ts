@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { type Finding, ReconcileLoop, type RunningComponent } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
+import { advisedOf } from '@mycelium/interface/errors'
 import { StorageClosedError } from '@mycelium/storage'
 import { CEPH_KEY } from '@mycelium/storage/component'
 import { KEY_FILES } from '../constants.ts'
@@ -20,7 +21,7 @@ const INTERVAL_MS = 10_000
 function faultsOf({ isHolder, failure, monitor }: NodeProvider): Finding[] {
   const trouble = failure ?? (monitor?.isWritable ? undefined : monitor?.condition)
   if (!isHolder || trouble === undefined) return []
-  return [FINDINGS.ceph({ why: trouble.message })]
+  return [FINDINGS.ceph({ why: advisedOf(trouble) })]
 }
 
 export function createCeph(context: Context): RunningComponent<typeof CEPH_COMMANDS> {

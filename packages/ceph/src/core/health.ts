@@ -1,4 +1,5 @@
 /** Judges a cluster from a test write and from what its monitors report. */
+import { advise, type Advised } from '@mycelium/interface/errors'
 
 /** The parts of `ceph status` and `ceph df` that are used. */
 export interface ClusterReport {
@@ -13,7 +14,7 @@ export interface ClusterReport {
   readonly freeBytes?: number
 }
 
-interface Verdict {
+interface Verdict extends Advised {
   readonly state: 'healthy' | 'degraded' | 'waiting' | 'unavailable'
   readonly message: string
 }
@@ -52,11 +53,11 @@ export function judgeCluster(
   }
   if (found(FULL).length > 0) {
     const fix = "delete a volume, add OSDs, or raise the pool's quota"
-    return { state: 'waiting', message: `writes wait because Ceph is full. To do: ${fix}` }
+    return { state: 'waiting', ...advise('writes wait because Ceph is full', fix) }
   }
   const fix = 'see ceph health detail, and check the network to the OSDs'
   return {
     state: 'unavailable',
-    message: `writes wait because Ceph's OSDs do not respond. To do: ${fix}`,
+    ...advise("writes wait because Ceph's OSDs do not respond", fix),
   }
 }

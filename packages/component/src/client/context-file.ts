@@ -41,8 +41,8 @@ export async function readContext(folder: string): Promise<Login> {
     return loginSchema.parse(JSON.parse(decodeText(bytes)))
   } catch {
     // The parser's message would quote the secret.
-    throw new UsageError(
-      `${file} is damaged. To do: mycelium context remove ${name}, and log in again`,
-    )
+    throw new UsageError(`${file} is damaged`, {
+      remedy: `mycelium context remove ${name}, and log in again`,
+    })
   }
 }

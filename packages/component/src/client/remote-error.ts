@@ -12,6 +12,8 @@ export const EXIT_CODE_STATUSES: readonly (readonly [exitCode: number, status: n
 export interface Failure {
   readonly code: string
   readonly message: string
+  /** The remedy that the message shows. Earlier releases do not send it. */
+  readonly remedy?: string | undefined
   /** The messages of the cause chain, outermost first. */
   readonly causes?: readonly string[]
 }
@@ -25,12 +27,12 @@ export class RemoteError extends CodedError {
   /** The exit code that the daemon chose, since it sees the whole error and not only its code. */
   readonly exitCode: number | undefined
 
-  constructor({ code, message, causes = [] }: Failure, status: number) {
+  constructor({ code, message, remedy, causes = [] }: Failure, status: number) {
     const cause = causes.reduceRight<Error | undefined>(
       (inner, text) => new Error(text, inner && { cause: inner }),
       undefined,
     )
-    super(message, cause && { cause })
+    super({ message, remedy }, cause && { cause })
     this.code = code
     this.exitCode = EXIT_CODE_STATUSES.find(([, known]) => known === status)?.[0]
   }

@@ -1,4 +1,5 @@
 /** The one shape in which a component says that something is wrong. */
+import { type Advised, advisedOf, toDo, withoutRemedy } from '@mycelium/interface/errors'
 
 /**
  * `critical`: something does not work. `warning`: something has failed or is at risk. `advice`:
@@ -19,7 +20,7 @@ export interface FindingKind {
   readonly severity: Severity
   /** What is wrong, without a capital letter or a full stop. */
   readonly message: Template
-  /** What to do. If the value of `{why}` ends with ". To do: " and a remedy, that replaces it. */
+  /** What to do. If the value of `{why}` has the field `remedy`, that replaces it. */
   readonly fix: Template
   /** The placeholder that tells findings of this kind apart, so that each has its own alert. */
   readonly subject?: string
@@ -75,42 +76,48 @@ type NamesOf<Kind extends FindingKind> =
 /** For each kind, the function that makes a finding from the values of its placeholders. */
 export type Findings<Kinds extends Readonly<Record<string, FindingKind>>> = {
   readonly [Key in keyof Kinds]: { readonly kind: Kinds[Key] } & ((
-    ...values: [NamesOf<Kinds[Key]>] extends [never]
-      ? []
-      : [values: Readonly<Record<NamesOf<Kinds[Key]>, string | number>>]
+    ...values: [NamesOf<Kinds[Key]>] extends [never] ? [] : [values: Values<NamesOf<Kinds[Key]>>]
   ) => Finding)
 }
 
-type Values = Readonly<Record<string, string | number>>
+type Values<Names extends string> = {
+  readonly [Name in Names]: string | number | ('why' extends Name ? Advised : never)
+}
 
-const TO_DO = '. To do: '
+type AnyValues = Readonly<Record<string, string | number | Advised>>
 
 /** Declares kinds of findings by their codes. The compiler checks the values of each report. */
 export function defineFindings<const Kinds extends Readonly<Record<string, FindingKind>>>(
   kinds: Kinds,
 ): Findings<Kinds> {
   const makers = Object.entries(kinds).map(([key, kind]) => {
-    const make = (values: Values = {}): Finding => createFinding(kind.code ?? key, kind, values)
+    const make = (values: AnyValues = {}): Finding => createFinding(kind.code ?? key, kind, values)
     return [key, Object.assign(make, { kind })]
   })
   // SAFETY: each key has its function, which reads only the placeholders of its kind.
   return Object.fromEntries(makers) as Findings<Kinds>
 }
 
-/** Separates a text into its cause and the remedy with which it may end. */
+/**
+ * Separates a text into its cause and the remedy with which it may end.
+ *
+ * @deprecated Foreign text can forge that remedy. Use the field `remedy`, and `withoutRemedy`.
+ */
 export function splitRemedy(text: string): [cause: string, remedy?: string] {
-  const at = text.indexOf(TO_DO)
-  return at < 0 ? [text] : [text.slice(0, at), text.slice(at + TO_DO.length)]
+  const separator = `. ${toDo('', '')}`
+  const at = text.indexOf(separator)
+  return at < 0 ? [text] : [text.slice(0, at), text.slice(at + separator.length)]
 }
 
-function createFinding(name: string, kind: FindingKind, values: Values): Finding {
-  const [why, remedy] = splitRemedy(String(values['why']))
+function createFinding(name: string, kind: FindingKind, values: AnyValues): Finding {
+  const textOf = (key: string): string => withoutRemedy(advisedOf(values[key]))
   const fill = (template: Template): string =>
     [template]
       .flat()
       .join(' ')
-      .replaceAll(/\{(\w+)\}/g, (_, key: string) => (key === 'why' ? why : String(values[key])))
+      .replaceAll(/\{(\w+)\}/g, (_, key: string) => textOf(key))
       .trimEnd()
-  const subject = kind.subject === undefined ? {} : { subject: String(values[kind.subject]) }
-  return { name, message: fill(kind.message), fix: remedy ?? fill(kind.fix), ...subject, kind }
+  const subject = kind.subject === undefined ? {} : { subject: textOf(kind.subject) }
+  const { remedy: fix = fill(kind.fix) } = advisedOf(values['why'])
+  return { name, message: fill(kind.message), fix, ...subject, kind }
 }

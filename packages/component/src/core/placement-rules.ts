@@ -87,9 +87,9 @@ export function changeRules(
   const both = avoid.find((term) => require.includes(term) || prefer.includes(term))
   if (both !== undefined) {
     const kind = require.includes(both) ? 'require' : 'prefer'
-    throw new UsageError(
-      `--${kind} and --avoid both name ${both}. To do: give both lists, or '' for an empty one`,
-    )
+    throw new UsageError(`--${kind} and --avoid both name ${both}`, {
+      remedy: "give both lists, or '' for an empty one",
+    })
   }
   if (change?.require) checkMet(require, members)
   return rules
@@ -177,16 +177,16 @@ export function resolveTerm(kind: string, typed: string, members: readonly Label
   const named = members.find(({ node, name }) => node === term || name === term)
   if (named) return named.node
   throw new UsageError(
-    `--${kind} ${typed}: no machine has that label or name. ${describeLabels(members)}. ` +
-      'To do: correct it, or label a machine: mycelium node set NODE --label LABEL',
+    `--${kind} ${typed}: no machine has that label or name. ${describeLabels(members)}`,
+    { remedy: 'correct it, or label a machine: mycelium node set NODE --label LABEL' },
   )
 }
 
 function checkMet(require: string[], members: readonly LabeledNode[]): void {
   if (require.length === 0 || members.some((one) => !judgeNode({ require }, one).unmet)) return
   throw new UsageError(
-    `no machine meets ${describeRules({ require })}. ${describeLabels(members)}. ` +
-      'To do: label a machine: mycelium node set NODE --label LABEL',
+    `no machine meets ${describeRules({ require })}. ${describeLabels(members)}`,
+    { remedy: 'label a machine: mycelium node set NODE --label LABEL' },
   )
 }
 

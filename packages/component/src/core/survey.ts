@@ -22,14 +22,20 @@ export interface ServiceReport {
   readonly node?: string | undefined
   /** The nodes that are in sync and can take it over, if it is of a kind that has standbys. */
   readonly standbys?: readonly string[] | undefined
-  /** What it survives, or why it is in this state. It may end with ". To do: " and a remedy. */
+  /** What it survives, or why it is in this state. */
   readonly message: string
-  /** What will make it fail unless its owner acts. It is a warning, and may end like `message`. */
+  /** The remedy that `message` shows. It becomes the `fix` of the finding. */
+  readonly remedy?: string | undefined
+  /** What the finding gives as the cause in place of `message`, if that repeats the state. */
+  readonly why?: string | undefined
+  /** What will make it fail unless its owner acts. It is a warning. */
   readonly risk?: string | undefined
-  /** Why its clients have long waited too long. It is a warning, and may end like `message`. */
+  /** Why its clients have long waited too long. It is a warning. */
   readonly delayed?: string | undefined
-  /** Why it has long been slowed down for their sake. It is advice, and may end likewise. */
+  /** Why it has long been slowed down for their sake. It is advice. */
   readonly slowed?: string | undefined
+  /** The remedies that those three texts show. */
+  readonly remedies?: Readonly<Partial<Record<'risk' | 'delayed' | 'slowed', string>>> | undefined
   /** True if clients that it used to serve get no answer. Its start then soon causes an alert. */
   readonly isSilent?: boolean | undefined
   /** True while its first deploy is under way, and nothing has failed. That is no warning. */

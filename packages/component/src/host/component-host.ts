@@ -1,4 +1,5 @@
 import type { AbortOptions, Defaulted, NodeId } from '@mycelium/interface'
+import { advisedOf, prefixed } from '@mycelium/interface/errors'
 import { withClock } from '@mycelium/interface/system'
 import type { CommandTracer } from '../command-tracer.ts'
 import type { Supplier } from '../component-loader.ts'
@@ -14,7 +15,7 @@ import type { Workload } from '../node-context.ts'
 import type { Paths } from '../paths.ts'
 import type { NamespacedRecords } from '../records/namespaced.ts'
 import type { SharedSecret } from '../records/secret.ts'
-import { withRemedy } from '../remedy.ts'
+import { explainError } from '../remedy.ts'
 import type {
   Check,
   ComponentStatus,
@@ -254,13 +255,10 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
   checks(slots: readonly ComponentSlot[] = this.#local): readonly Check[] {
     const checks = slots.flatMap((slot) => {
       const { component, failure, hasRecords } = slot
+      const copy = (one: Check): Check => ({ name: one.name, ok: one.ok, ...advisedOf(one) })
       if (!failure || !hasRecords)
-        return (
-          this.#callHook(slot, 'checks', (one) =>
-            one.checks?.().map(({ name, ok, message }) => ({ name, ok, message })),
-          ) ?? []
-        )
-      return { name: component.name, ok: false, message: withRemedy(failure.error) }
+        return this.#callHook(slot, 'checks', (one) => one.checks?.().map(copy)) ?? []
+      return { name: component.name, ok: false, ...explainError(failure.error) }
     })
     return [...checks, ...slots.flatMap(({ faults }) => [...faults.values()])]
   }
@@ -285,14 +283,14 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
       const { component, failure, hasRecords } = slot
       if (!failure || !hasRecords)
         return this.#callHook(slot, 'findings', (one) => one.findings?.(asked)) ?? []
-      const why = withRemedy(failure.error)
+      const why = explainError(failure.error)
       return FINDINGS['component-failed']({ component: component.name, why })
     })
     // A lost majority is no machine's fault.
     const checked = this.#local.filter(({ running }) => running && !running.management)
     const failing = this.checks(checked)
       .filter(({ ok }) => !ok)
-      .map(({ name, message }) => FINDINGS['check-failed']({ check: name, why: message }))
+      .map((why) => FINDINGS['check-failed']({ check: why.name, why }))
     const all = [...this.#ownFindings(asked), ...reported, ...failing]
     return this.#findings.select(all, this.#deps.clock.now())
   }
@@ -480,7 +478,7 @@ export class ComponentHost implements AsyncDisposable, JudgeSource {
       slot.faults.delete(what)
       return slot.running && callHook(slot.running)
     } catch (error) {
-      slot.faults.set(what, { name, ok: false, message: `${what}: ${withRemedy(error)}` })
+      slot.faults.set(what, { name, ok: false, ...prefixed(`${what}: `, explainError(error)) })
       return undefined
     }
   }

@@ -1,10 +1,11 @@
 /** Maps errors to exit codes and messages. */
 import type { JoinError } from '@mycelium/identity'
+import type { Advised } from '@mycelium/interface/errors'
 import { RemoteError } from '../client/remote-error.ts'
 import type { Words } from '../component.ts'
 import { EXIT_CONFLICT, EXIT_FAILED, EXIT_NOT_READY } from '../constants.ts'
 import { codeOf } from '../errors.ts'
-import { withRemedy } from '../remedy.ts'
+import { explainError } from '../remedy.ts'
 
 interface Worded {
   /** The words of all components. The first that knows an error decides. */
@@ -23,7 +24,12 @@ export function exitCodeOf(error: unknown, { words }: Worded): number {
 
 /** Returns an error's message, followed by a fix if a component knows one. */
 export function messageWithRemedy(error: unknown, { words }: Worded): string {
-  return withRemedy(error, (one) => words.map(({ remedyOf }) => remedyOf?.(one)).find(Boolean))
+  return explainWith(error, { words }).message
+}
+
+/** Returns that message, with the fix as a field. */
+export function explainWith(error: unknown, { words }: Worded): Advised {
+  return explainError(error, (one) => words.map(({ remedyOf }) => remedyOf?.(one)).find(Boolean))
 }
 
 /**

@@ -121,7 +121,7 @@ export class NamespacedRecords<Value = unknown> {
           : record
       const references = rest === undefined ? [] : spec.referencesOf(rest)
       const kept = references.find((one) => one.namespace === namespace)
-      if (kept) throw new ConflictError(`${kept.message}. To do: ${kept.fix}`)
+      if (kept) throw new ConflictError(kept.message, { remedy: kept.fix })
       return rest
     }
     const guards: RecordGuard[] = []

@@ -34,5 +34,7 @@ export function namespaceStore(
 
 /** @throws {UsageError} always */
 export function refuseUnknownNamespace(name: string): never {
-  throw new UsageError(`there is no namespace ${name}. To do: mycelium namespace create ${name}`)
+  throw new UsageError(`there is no namespace ${name}`, {
+    remedy: `mycelium namespace create ${name}`,
+  })
 }

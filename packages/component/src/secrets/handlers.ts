@@ -63,9 +63,9 @@ export async function accept(
   for (const { store, secret } of chosen) {
     if (!secret.isCompromised || !store.secret.spec.contents[secret.content]?.mustBeReplaced)
       continue
-    throw new ConflictError(
-      `a compromised node knows ${secret.title}, which cannot be accepted. To do: ${secret.fix}`,
-    )
+    throw new ConflictError(`a compromised node knows ${secret.title}, which cannot be accepted`, {
+      remedy: secret.fix,
+    })
   }
   for (const { store, key, secret } of chosen) {
     const accepted = (entry: object): object =>

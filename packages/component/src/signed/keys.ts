@@ -42,17 +42,15 @@ export function checkSignatures(head: ArchiveHead, { keys, needed }: TrustedKeys
   const valid = [...new Set(keys)].filter((key) => isSignedBy(head, key)).length
   if (valid >= needed) return
   if (valid > 0) {
-    throw new ConflictError(
-      `it has ${valid} of the ${needed} signatures that this machine needs. ` +
-        'To do: add one with mycelium release sign --key KEY FILE',
-    )
+    throw new ConflictError(`it has ${valid} of the ${needed} signatures that this machine needs`, {
+      remedy: 'add one with mycelium release sign --key KEY FILE',
+    })
   }
   if (keys.some((key) => Object.hasOwn(head.signatures, key)))
-    throw new ConflictError('its signature does not match its manifest. To do: get it again')
-  throw new ConflictError(
-    'it is not signed by a key that this machine trusts. ' +
-      "To do: run mycelium release trust KEY on that machine, with the signer's public key",
-  )
+    throw new ConflictError('its signature does not match its manifest', { remedy: 'get it again' })
+  throw new ConflictError('it is not signed by a key that this machine trusts', {
+    remedy: "run mycelium release trust KEY on that machine, with the signer's public key",
+  })
 }
 
 function isSignedBy(head: ArchiveHead, publicKey: string): boolean {
@@ -75,7 +73,7 @@ function privateKeyIn(text: string): KeyObject {
   } catch {
     // The message below fits every cause, and OpenSSL's own names none.
   }
-  throw new UsageError(
-    'the key is not an unencrypted Ed25519 private key. To do: mycelium release key FILE',
-  )
+  throw new UsageError('the key is not an unencrypted Ed25519 private key', {
+    remedy: 'mycelium release key FILE',
+  })
 }

@@ -7,7 +7,7 @@ import type { Failure } from '../client/remote-error.ts'
 import type { HandlerOptions } from '../command-spec.ts'
 import { codeOf } from '../errors.ts'
 import { FramedSocket } from '../framed-socket.ts'
-import { withRemedy } from '../remedy.ts'
+import { explainError } from '../remedy.ts'
 
 const COMMAND_PATH = '/v1/commands/'
 /** A daemon has a status for each exit code. This one is that of any other failure. */
@@ -16,7 +16,7 @@ const FAILED = 500
 type Call = (name: string, input: object, options: HandlerOptions) => Promise<unknown>
 
 export function failureOf(error: unknown): Failure {
-  return { code: codeOf(error), message: withRemedy(error) }
+  return { code: codeOf(error), ...explainError(error) }
 }
 
 export async function serveAdminSocket(path: string, call: Call): Promise<Disposable> {

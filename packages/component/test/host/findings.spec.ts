@@ -1,3 +1,4 @@
+import { advise, type Advised } from '@mycelium/interface/errors'
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it, onTestFinished } from 'vitest'
 import { SHARED_FINDINGS } from '../../src/core.ts'
@@ -14,7 +15,8 @@ const FINDINGS = defineFindings({
   },
   dusty: { code: 'lamp-dirty', scope: 'machine', severity: 'advice', message: 'dust', fix: 'wipe' },
 })
-const off = (lamp: string, why = 'unknown'): Finding => FINDINGS['lamp-off']({ lamp, why })
+const off = (lamp: string, why: string | Advised = 'unknown'): Finding =>
+  FINDINGS['lamp-off']({ lamp, why })
 
 async function createNode() {
   const clock = createVirtualClock()
@@ -42,9 +44,18 @@ it('fills the texts, and takes the remedy of a cause that has one', () => {
     ...{ name: 'lamp-off', subject: '{why}' },
     ...{ message: 'the lamp {why} is off: unknown', fix: 'switch {why} on' },
   })
-  expect(off('a', 'it is broken. To do: buy one')).toMatchObject({
+  expect(off('a', advise('it is broken', 'buy one'))).toMatchObject({
     message: 'the lamp a is off: it is broken',
     fix: 'buy one',
+  })
+})
+
+it('never takes a remedy from a sentence, such as that of an earlier release', () => {
+  const old = 'it is broken. To do: buy one'
+  expect(off('a', old)).toMatchObject({ message: `the lamp a is off: ${old}`, fix: 'switch a on' })
+  expect(off('a', advise(old, 'mend it'))).toMatchObject({
+    message: `the lamp a is off: ${old}`,
+    fix: 'mend it',
   })
 })
 
@@ -85,7 +96,7 @@ it('joins a long text, and takes a remedy from no other value than the cause', (
 it('a check is a fault once it has failed for 10 s, unless another fault explains it', async () => {
   const { report, checks } = await createNode()
   const check = (forMs: number, ok: boolean, ...findings: Finding[]) => {
-    checks[0] = { name: 'etcd', ok, message: 'the port is taken. To do: free it' }
+    checks[0] = { name: 'etcd', ok, ...advise('the port is taken', 'free it') }
     return report(forMs, ...findings)
   }
   for (const ok of [false, true, false]) expect(await check(9_000, ok)).toEqual([])

@@ -275,6 +275,10 @@ export const PROJECT_COMMANDS = {
         settings,
         hosts: z.array(nodeId),
         lacks: lines,
+        /** As in `vm.plan`. */
+        advisedLacks: z
+          .array(z.object({ message: z.string(), remedy: z.string().optional() }))
+          .optional(),
         /** Warnings with remedies, such as why the guest runs more slowly than it could. */
         warnings: lines.optional(),
         /** As in `vm.plan`. Absent if the project already has a guest. */

@@ -1,6 +1,7 @@
 /** Describes the status of projects, as data and as text. */
 import { withoutUser } from '../core/git/address.ts'
 import { publicKeyOf } from '@mycelium/identity'
+import { toDo } from '@mycelium/interface/errors'
 import { pause, within } from '@mycelium/interface/system'
 import {
   conditionOf,
@@ -269,7 +270,7 @@ function notesOf(
   else if (vm.state === 'running' && conditions === undefined)
     notes.push(`Its engine does not answer yet. If this persists: mycelium vm console ${name}`)
   for (const network of record.lostNetworks ?? [])
-    notes.push(`It has lost its place on the private network ${network}. To do: deploy it again.`)
+    notes.push(toDo(`It has lost its place on the private network ${network}`, 'deploy it again.'))
   if (vm?.isIsolated) notes.push(isolatedNote(record))
   return notes
 }

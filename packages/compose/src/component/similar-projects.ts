@@ -1,6 +1,7 @@
 /** Recognizes a project that is deployed again under another name, as from a renamed directory. */
 import { createHash } from 'node:crypto'
 import type { AbortOptions } from '@mycelium/interface'
+import { toDo } from '@mycelium/interface/errors'
 import type { Input } from './commands.ts'
 import type { Context, Lan } from './context.ts'
 import { offeredHealth } from './health-offers.ts'
@@ -45,9 +46,11 @@ export async function similarWarnings(
   return (await records.list(options))
     .filter((other) => other.namespace === record.namespace)
     .filter((other) => other.name !== name && other.stage !== 'removing' && isSimilar(other))
-    .map(
-      (other) =>
+    .map((other) =>
+      toDo(
         `the project ${other.name} has the same services and ports, but ${name} is a new ` +
-        `project without its data. To do: give --name ${other.name} to change that one instead`,
+          'project without its data',
+        `give --name ${other.name} to change that one instead`,
+      ),
     )
 }

@@ -161,7 +161,9 @@ export class ProjectStore extends NamedStore<ProjectRecord> {
     const record = await this.find(name, options)
     if (record) return record
     if (!(await this.#state.get(PROCESS_TABLE_PREFIX + name, options))) refuseUnknown(name)
-    throw new UsageError(`${name} is a process, not a project. To do: see mycelium process --help`)
+    throw new UsageError(`${name} is a process, not a project`, {
+      remedy: 'see mycelium process --help',
+    })
   }
 
   /** Stores a record unless its name is taken, and returns the stored one. */

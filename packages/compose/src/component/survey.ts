@@ -1,7 +1,8 @@
 /** Reports the projects for the verdict, from the health that their hosts publish. */
 import type { ServiceReport, ServiceState } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
-import { serviceStateOf } from '@mycelium/vms/core'
+import { advise, type Advised, advisedOf } from '@mycelium/interface/errors'
+import { serviceMessageOf, serviceStateOf } from '@mycelium/vms/core'
 import { type Trouble, undoOf } from '../core/troubles.ts'
 import type { Context, Lan, Vm } from './context.ts'
 import { stateOf, SURVIVES } from './describe.ts'
@@ -21,7 +22,7 @@ import {
 const OF_MACHINES: readonly Trouble['kind'][] = ['unstarted', 'unheld', 'silent']
 const AFTER_MACHINE = { dependsOn: ['unreachable'] }
 
-type Status = Pick<ServiceReport, 'state' | 'message' | 'dependsOn'>
+type Status = Pick<ServiceReport, 'state' | 'message' | 'remedy' | 'why' | 'dependsOn'>
 
 export async function surveyProjects(
   context: Context,
@@ -50,7 +51,12 @@ async function surveyProject(
     ...{ kind: 'project', name, node: vm?.node, details: `mycelium ps ${name}` },
     standbys: vm?.protectedBy ?? [],
     ...status,
-    ...(isDeploying && { state: 'starting', message: BEING_CREATED, isDeploying }),
+    ...(isDeploying && {
+      state: 'starting',
+      message: BEING_CREATED,
+      remedy: undefined,
+      isDeploying,
+    }),
     ...(status.state === 'starting' && isSilent && { isSilent }),
     ...(status.state !== 'stopped' && besidesState(troubles)),
   }
@@ -59,12 +65,15 @@ async function surveyProject(
 /** Reports the troubles with which a project still counts as running. */
 function besidesState(
   troubles: readonly Trouble[],
-): Pick<ServiceReport, 'risk' | 'delayed' | 'slowed'> {
+): Pick<ServiceReport, 'risk' | 'delayed' | 'slowed' | 'remedies'> {
   const byField = Map.groupBy(
     troubles.filter(({ state }) => state === 'running'),
     ({ kind }) => (kind === 'delayed' || kind === 'slowed' ? kind : 'risk'),
   )
-  return Object.fromEntries([...byField].map(([field, some]) => [field, messageOf(some)]))
+  const said = [...byField].map(([field, some]) => ({ field, ...messageOf(some) }))
+  const remedies = Object.fromEntries(said.map(({ field, remedy }) => [field, remedy]))
+  const texts = Object.fromEntries(said.map(({ field, message }) => [field, message]))
+  return { ...texts, ...(said.length > 0 && { remedies }) }
 }
 
 function statusOf(
@@ -74,10 +83,13 @@ function statusOf(
   troubles: readonly Trouble[],
 ): Status {
   const conditions = offeredHealth(directory, record.name)
-  const report = (state: ServiceState, message: string): Status => ({ state, message })
+  const report = (state: ServiceState, said: string | Advised): Status => ({
+    state,
+    ...advisedOf(said),
+  })
   const state = stateOf(record, vm, conditions)
   const ofGuest = vm && serviceStateOf(vm)
-  if (vm && ofGuest === 'down') return { ...report('down', vm.message), ...AFTER_MACHINE }
+  if (vm && ofGuest === 'down') return { ...report('down', vm), ...AFTER_MACHINE }
   if (state === 'stopped') return report(state, 'its data is kept')
   const failures = troubles.filter((one) => one.state === 'degraded')
   if (failures.length > 0) {
@@ -85,9 +97,9 @@ function statusOf(
     return { ...report('degraded', messageOf(failures)), ...(isOfMachine && AFTER_MACHINE) }
   }
   if (vm === undefined || state === 'unfinished') {
-    const remedy = mayGoBack(record) ? `. To do: ${undoOf(record)}` : ''
+    const remedy = mayGoBack(record) ? undoOf(record) : undefined
     const change = isInFirstDeploy(record) ? 'first deploy' : 'last change'
-    return report('starting', `its ${change} is not finished${remedy}`)
+    return report('starting', advise(`its ${change} is not finished`, remedy))
   }
   if (record.underway?.kind === 'publish' || record.underway?.kind === 'rollback')
     return report('starting', 'its ports and names are not published yet')
@@ -96,12 +108,12 @@ function statusOf(
     return report(state, `its services ${conditions ? 'are not ready' : 'have not reported yet'}`)
   const late = troubles.filter((one) => one.state === 'starting')
   if (late.length > 0) return report('starting', messageOf(late))
-  if (ofGuest === 'unprotected') return report(ofGuest, vm.message)
+  if (ofGuest === 'unprotected') return { state: ofGuest, ...serviceMessageOf(vm) }
   const survives = `survives a host failure ${SURVIVES[vm.survive ?? 'memory']}`
-  return report('running', vm.isProtected ? survives : vm.message)
+  return report('running', vm.isProtected ? survives : vm)
 }
 
 /** Names all troubles, and the remedy of the first, which may be the cause of the others. */
-function messageOf(troubles: readonly Trouble[]): string {
-  return `${troubles.map(({ message }) => message).join('; ')}. To do: ${troubles[0]?.fix}`
+function messageOf(troubles: readonly Trouble[]): Advised {
+  return advise(troubles.map(({ message }) => message).join('; '), troubles[0]?.fix)
 }

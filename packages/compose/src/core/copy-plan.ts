@@ -34,9 +34,9 @@ export function parseDataPath(text: string): (DataPath & { readonly project: str
   const [, project, volume, owner, path = ''] =
     /^([^/:]+)\/(volume\/)?([^/:]+):(.*)$/s.exec(text) ?? []
   if (project === undefined || owner === undefined) {
-    throw new DataRefusedError(
-      `${text} is not of the form ${PATH_FORMS}. To do: for a local path, write ./${text}`,
-    )
+    throw new DataRefusedError(`${text} is not of the form ${PATH_FORMS}`, {
+      remedy: `for a local path, write ./${text}`,
+    })
   }
   return { project, kind: volume ? 'volume' : 'service', owner, path: path || '/' }
 }
@@ -67,6 +67,6 @@ export function planCopy(source: CopySource, { path, kind }: CopyDestination): '
   if (source.kind === 'directory' && kind === 'file')
     throw new DataRefusedError(`${path} is a file, so a directory cannot be copied to it`)
   if (source.kind === 'archive' || (source.kind === 'file' && namesDirectory(path)))
-    throw new DataRefusedError(`${path} is not a directory. To do: name one that exists`)
+    throw new DataRefusedError(`${path} is not a directory`, { remedy: 'name one that exists' })
   return 'as'
 }

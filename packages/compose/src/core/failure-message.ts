@@ -1,4 +1,5 @@
 /** Turns error output of Compose and the engine into a cause and a remedy. */
+import { quoteForeign } from '@mycelium/interface/errors'
 
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [
@@ -63,7 +64,7 @@ export function failureMessage(
   { said, remedy }: { said: string; remedy?: string },
 ): string {
   const advice = REMEDIES.find(([pattern]) => pattern.test(said))?.[1] ?? remedy
-  return `${what}: ${tidyCause(said)}${advice === undefined ? '' : `. ${advice}`}`
+  return `${what}: ${quoteForeign(tidyCause(said))}${advice === undefined ? '' : `. ${advice}`}`
 }
 
 /** Returns a program's error output as one line of bounded length. */

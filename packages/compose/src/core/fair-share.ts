@@ -17,8 +17,10 @@ export interface Charge {
   readonly count?: number
 }
 
+type Shared = 'checkouts' | 'readers' | 'hubRequests' | 'turns'
+
 /** The limits of everything that the namespaces share. A test exhausts each of them. */
-export const SHARE_LIMITS = {
+export const SHARE_LIMITS: Readonly<Record<Shared, ShareLimits>> = {
   /** The checkouts of a node at a time. Each stays in memory until its deploy has ended. */
   checkouts: { totalMax: 4, namespaceMax: 2, keptCount: 1 },
   /** The readers of pasted files on a node. Each may take its heap, and 512 MiB for Compose. */
@@ -30,7 +32,7 @@ export const SHARE_LIMITS = {
   hubRequests: { totalMax: 40, namespaceMax: 20, keptCount: 10 },
   /** The guarded changes of the network at a time. */
   turns: { totalMax: 3, namespaceMax: 1, keptCount: 1 },
-} as const satisfies Record<string, ShareLimits>
+}
 
 /**
  * Returns whose limit keeps a payer from using more, if any does. What a namespace has used beyond

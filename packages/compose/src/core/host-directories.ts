@@ -1,4 +1,5 @@
 /** Decides what a deploy does with the directories that stand for host paths. See ADR 0072. */
+import { toDo } from '@mycelium/interface/errors'
 import { ProjectRefusedError } from '../errors.ts'
 import { isWithin } from './file-merge.ts'
 import type { HostDirectory } from './project-source.ts'
@@ -91,16 +92,18 @@ export function settleHostDirectories(
 }
 
 const startsEmpty = (path: string): string =>
-  `${path} has data here, and would start empty in the guest. To do: copy it once with ` +
-  `--import ${path}, or put it on a NAS and give --share ${path}=NAME`
+  toDo(
+    `${path} has data here, and would start empty in the guest`,
+    'copy it once with ' + `--import ${path}, or put it on a NAS and give --share ${path}=NAME`,
+  )
 
 /** Returns the error for an import into a directory to which services have already written. */
 export function occupiedError(directory: HostDirectory): ProjectRefusedError {
-  return refusalOf(
-    [directory],
-    (path) =>
-      `${path} already has data in the guest, which --import never replaces. ` +
-      'To do: deploy without --import, and add files with mycelium cp FROM TO',
+  return refusalOf([directory], (path) =>
+    toDo(
+      `${path} already has data in the guest, which --import never replaces`,
+      'deploy without --import, and add files with mycelium cp FROM TO',
+    ),
   )
 }
 

@@ -1,4 +1,5 @@
 /** What a deploy says about the card by which a project's guest is a device on the LAN. */
+import { advise, type Advised, toDo } from '@mycelium/interface/errors'
 import type { ComposeModel, ComposeResource, ProjectSource } from './project-source.ts'
 
 /** That card in the guest. */
@@ -37,10 +38,10 @@ export function lanDeviceEffects(model: ComposeModel): string[] {
 }
 
 /** Returns why the model cannot run without the card. */
-export function lanDeviceLacks(model: ComposeModel, hasCard = false): string[] {
+export function lanDeviceLacks(model: ComposeModel, hasCard = false): Advised[] {
   const network = lanNetworkOf(model)
   if (network === undefined || hasCard) return []
-  return [`the network ${network} needs a card on the LAN. To do: give --lan-device`]
+  return [advise(`the network ${network} needs a card on the LAN`, 'give --lan-device')]
 }
 
 /** Returns the warnings for a project that has the card. */
@@ -50,7 +51,7 @@ export function lanDeviceWarnings({
 }: Pick<ProjectSource, 'model' | 'shares'>): string[] {
   return [
     !usesLanCard(model) &&
-      'no service uses the card on the LAN. To do: use network_mode: host, or macvlan',
+      toDo('no service uses the card on the LAN', 'use network_mode: host, or macvlan'),
     shares.length > 0 &&
       "shares on the LAN are mounted from the card's address, so allow that on their servers",
   ].filter((line) => line !== false)

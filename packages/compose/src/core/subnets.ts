@@ -3,6 +3,7 @@
  * sees none of them, while it sees each client's own address. It would send its replies to a client
  * in one of its subnets to its own bridge.
  */
+import { toDo } from '@mycelium/interface/errors'
 import { formatIpv4, parseIpv4Lenient } from '@mycelium/interface/ipv4'
 import { isOnLanCard } from './lan-device.ts'
 import type { ComposeModel, ComposeResource } from './project-source.ts'
@@ -93,10 +94,10 @@ export function subnetWarnings(
     fixedIn(network).flatMap((subnet) => {
       const other = overlapOf([subnet], reserved)
       if (other === undefined || isOnLanCard(network)) return []
-      return (
+      return toDo(
         `the subnet ${subnet} of the network ${name} overlaps ${other}, which the LAN, a gateway ` +
-        'or the VMs use, so the project cannot talk to addresses in both. ' +
-        `To do: remove networks.${name}.ipam, or choose another subnet`
+          'or the VMs use, so the project cannot talk to addresses in both',
+        `remove networks.${name}.ipam, or choose another subnet`,
       )
     }),
   )

@@ -1,4 +1,5 @@
 /** Lists what is wrong with a project whose guest runs, for `ps`, the verdict and the history. */
+import { toDo } from '@mycelium/interface/errors'
 import { type DelayedGuest, delayTroubleOf } from '@mycelium/vms/core'
 import type { Unanswered } from './client-view.ts'
 import { largerDiskMebibytes } from './disk-changes.ts'
@@ -102,7 +103,7 @@ export function stateWith(state: ProjectState, troubles: readonly Trouble[]): Pr
 
 /** Returns the line of `ps` for a trouble. */
 export function noteOf({ message, fix }: Pick<Trouble, 'message' | 'fix'>): string {
-  return `${message.charAt(0).toUpperCase()}${message.slice(1)}. To do: ${fix}`
+  return toDo(`${message.charAt(0).toUpperCase()}${message.slice(1)}`, fix)
 }
 
 /** True for the line of `ps` that names the ports which do not answer yet. */

@@ -1,5 +1,6 @@
 /** Lists and removes files in volumes and bind mounts. It needs no program of the service. */
 import { basename } from 'node:path/posix'
+import { quoteForeign } from '@mycelium/interface/errors'
 import { type DataPath, describePath, namesDirectory, sourceNameOf } from '../core/copy-plan.ts'
 import { isWithin } from '../core/file-merge.ts'
 import { DataRefusedError, EngineRefusedError } from '../errors.ts'
@@ -72,26 +73,30 @@ export interface RemoveRequest extends DataPath {
 
 export async function removeFiles(api: EngineApi, place: RemoveRequest): Promise<void> {
   if (place.path.split('/').includes('..'))
-    throw new DataRefusedError(`${place.path} contains "..". To do: write the path without it`)
+    throw new DataRefusedError(`${place.path} contains ".."`, {
+      remedy: 'write the path without it',
+    })
   const isContents = sourceNameOf(place.path) === '.'
   await withPath(api, { ...place, isFollowed: isContents }, async (found) => {
     const { path, kind, mounts } = found
     checkMounted(found, place)
     if (kind === 'directory' && !place.isRecursive)
-      throw new DataRefusedError(`${describePath(place)} is a directory. To do: give --recursive`)
+      throw new DataRefusedError(`${describePath(place)} is a directory`, {
+        remedy: 'give --recursive',
+      })
     const share = found.shares.find((one) => isWithin(one, path))
     if (share !== undefined) {
       throw new DataRefusedError(
         `${describePath(place)} ${share === path ? 'is' : `contains ${share},`} the mount of a ` +
-          'share, whose files would be deleted from the NAS. To do: name the files or ' +
-          'directories that you mean, or delete them on the NAS',
+          'share, whose files would be deleted from the NAS',
+        { remedy: 'name the files or ' + 'directories that you mean, or delete them on the NAS' },
       )
     }
     const inner = mounts.find((mount) => mount.startsWith(`${path}/`))
     if (inner !== undefined) {
       throw new DataRefusedError(
-        `${describePath(place)} contains the mount ${inner}, whose files would be removed too. ` +
-          'To do: name the files beside it, or name the volume as PROJECT/volume/NAME:PATH',
+        `${describePath(place)} contains the mount ${inner}, whose files would be removed too`,
+        { remedy: 'name the files beside it, or name the volume as PROJECT/volume/NAME:PATH' },
       )
     }
     const isOnShare = found.shares.some((one) => isWithin(path, one))
@@ -108,12 +113,12 @@ function checkMounted(found: FoundPath, place: DataPath): void {
   if (found.kind === undefined) throw noSuchPath(place)
   if (isMounted(found, found.path)) return
   const remedy = found.mounts.length > 0 ? `name a path in ${found.mounts.join(', ')}, or ` : ''
-  throw new DataRefusedError(
-    `${describePath(place)} is not in a volume or a bind mount. To do: ${remedy}use exec`,
-  )
+  throw new DataRefusedError(`${describePath(place)} is not in a volume or a bind mount`, {
+    remedy: `${remedy}use exec`,
+  })
 }
 
 async function run(shell: Job, words: readonly string[]): Promise<void> {
   const { isDone, lines } = await shell.attempt(words)
-  if (!isDone) throw new EngineRefusedError(lines.at(-1) ?? `${words[0]} failed`)
+  if (!isDone) throw new EngineRefusedError(quoteForeign(lines.at(-1) ?? `${words[0]} failed`))
 }

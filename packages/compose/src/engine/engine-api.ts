@@ -2,6 +2,7 @@
 import { setMaxListeners } from 'node:events'
 import { Agent, type ClientRequest, type IncomingMessage, request } from 'node:http'
 import { addAbortSignal, type Duplex, Readable } from 'node:stream'
+import { quoteForeign } from '@mycelium/interface/errors'
 import { LineReader } from '../core/engine-output.ts'
 import { EngineRefusedError, EngineUnreachableError } from '../errors.ts'
 
@@ -115,7 +116,7 @@ export class EngineApi {
     for await (const chunk of await this.stream(route, ask)) {
       for (const line of lines.push(chunk)) {
         const message = parseAnswer(line) as T & { error?: string }
-        if (message.error !== undefined) throw new EngineRefusedError(message.error)
+        if (message.error !== undefined) throw new EngineRefusedError(quoteForeign(message.error))
         yield message as T
       }
     }
@@ -212,7 +213,7 @@ export class EngineApi {
     const text = (await this.#whole(sent.answer)).toString()
     if (body) asking.destroy()
     const said = text.startsWith('{') ? (parseAnswer(text) as { message: string }).message : text
-    throw new EngineRefusedError(said, statusCode)
+    throw new EngineRefusedError(quoteForeign(said), statusCode)
   }
 }
 

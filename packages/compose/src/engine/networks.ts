@@ -1,4 +1,5 @@
 /** Keeps the engine's networks out of the subnets that are in use outside the guest. */
+import { toDo } from '@mycelium/interface/errors'
 import type { ComposeModel, ProjectSource } from '../core/project-source.ts'
 import {
   bridgeMove,
@@ -98,9 +99,10 @@ export async function planBridge(
   if (Labels?.includes(READS_SUBNETS))
     return { to, line: `default bridge: moves from ${from} to ${to}, which restarts the guest` }
   return {
-    line:
-      `The engine's default bridge has ${from}, so clients in that subnet get no answer. ` +
-      `To do: mycelium update ${name} --only system, and deploy again`,
+    line: toDo(
+      `The engine's default bridge has ${from}, so clients in that subnet get no answer`,
+      `mycelium update ${name} --only system, and deploy again`,
+    ),
   }
 }
 

@@ -62,10 +62,11 @@ export async function removeVolume(api: EngineApi, wanted: string): Promise<stri
   const { Name: name } = await findVolume(api, wanted)
   const services = new Set(usersOf(name, await listContainers(api)).map(({ service }) => service))
   if (services.size > 0) {
-    throw new DataRefusedError(
-      `the volume ${name} is in use by ${[...services].join(', ')}. To do: remove it from the ` +
-        `Compose file and deploy again, or empty it with mycelium data rm --recursive PATH`,
-    )
+    throw new DataRefusedError(`the volume ${name} is in use by ${[...services].join(', ')}`, {
+      remedy:
+        'remove it from the ' +
+        'Compose file and deploy again, or empty it with mycelium data rm --recursive PATH',
+    })
   }
   // A command that was killed before it started its container has left that behind.
   const filters = JSON.stringify({ label: [TEMPORARY_LABEL], status: ['created'], volume: [name] })
@@ -74,8 +75,8 @@ export async function removeVolume(api: EngineApi, wanted: string): Promise<stri
     await api.call(`DELETE /containers/${Id}`).catch(unless(404, 409))
   if (!(await api.call(`DELETE /volumes/${name}`).catch(unless(409)))) {
     throw new DataRefusedError(
-      `the volume ${name} is in use by a copy or by a container that is no service. ` +
-        'To do: try again when that has ended',
+      `the volume ${name} is in use by a copy or by a container that is no service`,
+      { remedy: 'try again when that has ended' },
     )
   }
   return name

@@ -172,7 +172,7 @@ export class ArchiveUnpacker implements Disposable {
     if (kind) return join(fs.realpathSync.native(destination), isInto ? name : '')
     const parent = dirname(destination)
     if (!fs.existsSync(parent))
-      throw new DataRefusedError(`the directory ${parent} does not exist. To do: create it`)
+      throw new DataRefusedError(`the directory ${parent} does not exist`, { remedy: 'create it' })
     return join(fs.realpathSync.native(parent), basename(destination))
   }
 

@@ -1,6 +1,7 @@
 /** Collects what is uploaded besides the project directory: imports, and a template's files. */
 import { realpath } from 'node:fs/promises'
 import { basename, dirname, join, relative, resolve } from 'node:path'
+import { advise } from '@mycelium/interface/errors'
 import { foldersAbove, isWithin } from '../core/file-merge.ts'
 import { type HostDirectory, PROJECT_FOLDER, type ProjectFile } from '../core/project-source.ts'
 import type { Dialect, MadeFile } from '../core/read/dialects/dialect.ts'
@@ -28,8 +29,8 @@ export async function withImports(
     if (outermost.some((one) => one.hasFiles && isWithin(one.path, path))) continue
     const above = outermost.find((one) => one.path !== path && isWithin(path, one.path))
     const why = above
-      ? `it is part of ${above.path}, which is imported as a whole. To do: name that`
-      : 'no service mounts a host path that has files there. To do: check the path'
+      ? advise(`it is part of ${above.path}, which is imported as a whole`, 'name that')
+      : advise('no service mounts a host path that has files there', 'check the path')
     remarksOn({ file: '' }, stage.findings).refuse(`--import ${path}: ${why}`)
   }
   const result: HostDirectory[] = []

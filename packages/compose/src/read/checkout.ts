@@ -1,6 +1,7 @@
 /** A project in the checkout of a repository. No path outside the checkout is looked up. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { advise } from '@mycelium/interface/errors'
 import { isWithin } from '../core/file-merge.ts'
 import { ProjectRefusedError } from '../errors.ts'
 import type { StageInit } from './pasted.ts'
@@ -19,8 +20,8 @@ export async function readCheckout(
   const { root } = init.checkout
   const path = join(root, init.path).replace(/\/$/, '')
   if (!isWithin(path, root) || !existsSync(path)) {
-    const message = 'is not in the repository. To do: give a directory or a file of it by --path'
-    throw new ProjectRefusedError([{ file: init.path, severity: 'refusal', message }])
+    const said = advise('is not in the repository', 'give a directory or a file of it by --path')
+    throw new ProjectRefusedError([{ file: init.path, severity: 'refusal', ...said }])
   }
   const staged: StageInit = { ...init, path }
   return await readProject(staged)

@@ -2,6 +2,7 @@
 import { lstat, readlink } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import type { Clock } from '@mycelium/interface'
+import { advise } from '@mycelium/interface/errors'
 import { OUTSIDE_TARGET } from '../core/git/links.ts'
 import type { ProjectFile } from '../core/project-source.ts'
 import type { NamedPath } from '../core/read/move-paths.ts'
@@ -81,7 +82,7 @@ async function describeFile(
   }
   const target = await readlink(whole)
   if (stage.checkout && target === OUTSIDE_TARGET)
-    remarks.refuse(`the link ${path} leads out of the repository. To do: remove it`)
+    remarks.refuse(advise(`the link ${path} leads out of the repository`, 'remove it'))
   else if (folder === stage.folder && !pathInside(folder, resolve(dirname(whole), target))) {
     remarks.warn(
       `the link ${path} points outside the project directory: its target is not uploaded`,

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { constants, open, readlink } from 'node:fs/promises'
+import { advise } from '@mycelium/interface/errors'
 import type { OpenContent, ProjectContent } from '../core/project-source.ts'
 import { ProjectRefusedError } from '../errors.ts'
 
@@ -78,6 +79,6 @@ async function* chunksOf(path: string): AsyncGenerator<Uint8Array> {
 }
 
 function changed(file: string): ProjectRefusedError {
-  const message = 'has changed meanwhile. To do: stop what writes to it, and deploy again'
-  return new ProjectRefusedError([{ file, severity: 'refusal', message }])
+  const said = advise('has changed meanwhile', 'stop what writes to it, and deploy again')
+  return new ProjectRefusedError([{ file, severity: 'refusal', ...said }])
 }

@@ -1,5 +1,6 @@
 /** Combines the `--share` options with those of earlier deploys, and applies them to a model. */
 import { resolve } from 'node:path'
+import { advise } from '@mycelium/interface/errors'
 import type { ComposeModel, ProjectSource } from '../core/project-source.ts'
 import type { RemarksAt } from '../core/read/outline.ts'
 import { useShares } from '../core/shares/use-shares.ts'
@@ -30,8 +31,10 @@ export async function findShares(
   for (const [path, { typed }] of active) {
     if (hostPaths.has(path) || !Object.hasOwn(given, typed)) continue
     at(['services']).refuse(
-      `--share ${typed}: no service mounts this path or one below it. ` +
-        'To do: give the path that stands before the colon under volumes',
+      advise(
+        `--share ${typed}: no service mounts this path or one below it`,
+        'give the path that stands before the colon under volumes',
+      ),
     )
   }
   if (shares.length === 0) return { model: moved }

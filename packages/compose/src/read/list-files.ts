@@ -1,6 +1,7 @@
 /** Lists the paths to upload with a project, without opening a file. Symlinks are not followed. */
 import { lstat, opendir } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
+import { toDo } from '@mycelium/interface/errors'
 import { type IgnoreRules, parseDockerIgnore } from '../core/read/docker-ignore.ts'
 import { emptyFolderNote, type NamedPath } from '../core/read/move-paths.ts'
 import { isThere, pathInside, reasonOf } from './project-folder.ts'
@@ -99,7 +100,7 @@ function add(listing: Listing, path: string, root: NamedPath): void {
   paths.set(path, root)
   if (paths.size > filesMax) {
     throw new Error(
-      `a project has at most ${filesMax} files. To do: mount fewer, or write a .dockerignore`,
+      toDo(`a project has at most ${filesMax} files`, 'mount fewer, or write a .dockerignore'),
     )
   }
 }

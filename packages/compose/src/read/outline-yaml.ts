@@ -1,3 +1,4 @@
+import { advise, type Advised, advisedOf } from '@mycelium/interface/errors'
 import {
   type Document,
   visit as visitNodes,
@@ -22,10 +23,11 @@ const DEPTH_MAX = 64
 /** Line breaks that Compose's parser accepts and ours does not, so they could hide keys from us. */
 const OTHER_LINE_END = /\r(?!\n)|[\u0085\u2028\u2029]/
 const MERGE_TAG = 'tag:yaml.org,2002:merge'
-const TOO_MANY_ENTRIES =
-  `a file has at most about ${STEPS_MAX} keys and values, on ${DEPTH_MAX} levels. ` +
-  'To do: move settings to an env_file'
-const TOO_LARGE = 'with its aliases it is too large. To do: split the project'
+const TOO_MANY_ENTRIES = advise(
+  `a file has at most about ${STEPS_MAX} keys and values, on ${DEPTH_MAX} levels`,
+  'move settings to an env_file',
+)
+const TOO_LARGE = advise('with its aliases it is too large', 'split the project')
 
 /** Returns a text that means the same to Compose, and that our parser accepts if it can. */
 export async function inStandardYaml(
@@ -49,9 +51,9 @@ export async function outlineYaml(
 ): Promise<OutlineEntry[]> {
   const { documents, lineCounter } = await parseInSlices(text, signal)
   const entries: OutlineEntry[] = []
-  const refuse = (offset: number, message: string): never => {
+  const refuse = (offset: number, said: Advised | string): never => {
     const { line } = lineCounter.linePos(offset)
-    throw new ProjectRefusedError([{ file, line, severity: 'refusal', message }])
+    throw new ProjectRefusedError([{ file, line, severity: 'refusal', ...advisedOf(said) }])
   }
   let targets = new Map<unknown, unknown>()
   let [steps, length] = [0, 0]
@@ -60,7 +62,9 @@ export async function outlineYaml(
     if (++steps > STEPS_MAX || depth > DEPTH_MAX)
       refuse(start, targets.size > 0 ? TOO_LARGE : TOO_MANY_ENTRIES)
     if (!isAlias(node)) return node
-    return targets.get(node) ?? refuse(start, 'this * names no anchor. To do: put a text in quotes')
+    return (
+      targets.get(node) ?? refuse(start, advise('this * names no anchor', 'put a text in quotes'))
+    )
   }
   /** Own keys win over merged ones, and earlier merges over later ones. */
   const pairsOf = (given: unknown, depth: number): [string, Pair][] => {
@@ -107,7 +111,7 @@ export async function outlineYaml(
   }
   const hidden = text.search(OTHER_LINE_END)
   if (hidden >= 0)
-    refuse(hidden, 'this line has an invisible line break. To do: type the line again')
+    refuse(hidden, advise('this line has an invisible line break', 'type the line again'))
   return entries
 }
 

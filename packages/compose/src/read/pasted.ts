@@ -1,4 +1,5 @@
 /** A project that is only text. Its directory is imaginary, so no path is looked up on a disk. */
+import { advise, type Advised } from '@mycelium/interface/errors'
 import type { ProjectFile } from '../core/project-source.ts'
 import { isFileName } from '../core/read/host-paths.ts'
 import { emptyFolderNote, type NamedPath } from '../core/read/move-paths.ts'
@@ -27,10 +28,10 @@ export interface StageInit extends ReadProjectInit {
 }
 
 /** Explains that a pasted project refers to a file. */
-export function notPastedMessage(what: string): string {
-  return (
-    `${what} is needed, but only the Compose file and its .env were sent. ` +
-    "To do: run mycelium deploy in the project's directory, on Linux"
+export function notPastedMessage(what: string): Advised {
+  return advise(
+    `${what} is needed, but only the Compose file and its .env were sent`,
+    "run mycelium deploy in the project's directory, on Linux",
   )
 }
 

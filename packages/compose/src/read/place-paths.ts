@@ -4,6 +4,7 @@
  */
 import { opendir, stat } from 'node:fs/promises'
 import { join, relative, resolve } from 'node:path'
+import { advise, type Advised } from '@mycelium/interface/errors'
 import { isWithin } from '../core/file-merge.ts'
 import { type ComposeModel, type HostDirectory, PROJECT_FOLDER } from '../core/project-source.ts'
 import type { Dialect, MadeFile } from '../core/read/dialects/dialect.ts'
@@ -69,7 +70,7 @@ export async function placePaths(model: ComposeModel, placing: Placing): Promise
   const paths = [...new Set(outside.map(({ local }) => local))].sort()
   if (paths.length > HOST_PATHS_MAX) {
     const message = `a project mounts at most ${HOST_PATHS_MAX} host paths`
-    stage.refuse({ file: stage.firstFile }, `${message}. To do: mount a directory above them`)
+    stage.refuse({ file: stage.firstFile }, advise(message, 'mount a directory above them'))
   }
   const toGuest = guestPathsFor(paths, placing)
   const isMade = (local: string): boolean =>
@@ -131,7 +132,7 @@ function describerFor({
     const entry = locate(...place)
     const { file = stage.firstFile, line } = entry ?? {}
     const known = { path, guestPath, spot: { file, ...(line !== undefined && { line }) } }
-    const refuse = (message: string): undefined => void at(...place).refuse(message)
+    const refuse = (message: string | Advised): undefined => void at(...place).refuse(message)
     // Such a path changes as soon as the variable is set, and its data would be left behind.
     if (
       entry?.value?.startsWith('$') &&
@@ -140,12 +141,14 @@ function describerFor({
       return refuse(`this path would be ${path}`)
     if (stage.checkout) {
       return refuse(
-        "this path is outside the project's directory in the repository. " +
-          'To do: mount a path inside it, a named volume, or a share',
+        advise(
+          "this path is outside the project's directory in the repository",
+          'mount a path inside it, a named volume, or a share',
+        ),
       )
     }
     if (path.includes('${'))
-      return refuse('a path cannot have a generated value. To do: set it in .env')
+      return refuse(advise('a path cannot have a generated value', 'set it in .env'))
     const unseen = (hasFiles: boolean): HostDirectory => {
       const kind = isFileName(path) ? 'file' : 'folder'
       const { mode = 0o755, uid = 0, gid = 0 } = { ...dialect.newFolder, ...owner }
@@ -156,8 +159,10 @@ function describerFor({
       const found = await stat(path)
       if (!found.isDirectory() && !found.isFile())
         return refuse(
-          `${path} is a socket, pipe or device of one machine. ` +
-            `To do: remove the mount if the service also works without it; ${ELSEWHERE}`,
+          advise(
+            `${path} is a socket, pipe or device of one machine`,
+            `remove the mount if the service also works without it; ${ELSEWHERE}`,
+          ),
         )
       const hasFiles = found.isFile() ? found.size > 0 : await hasFilesIn(path)
       const { mode, uid, gid } = found

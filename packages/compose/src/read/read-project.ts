@@ -1,6 +1,7 @@
 import { realpath, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { ENGINE_PORT, hostArchitecture } from '@mycelium/images'
+import { advise } from '@mycelium/interface/errors'
 import { createSystemClock } from '@mycelium/interface/system'
 import { withSiteName } from '../core/https/plan-site.ts'
 import { isForLan } from '../core/lan-ports.ts'
@@ -18,7 +19,7 @@ import { checkModel } from '../core/read/check-model.ts'
 import { deliverMadeFiles } from '../core/read/made-files.ts'
 import { movePaths, outsideMessage } from '../core/read/move-paths.ts'
 import {
-  type Finding,
+  type Remark,
   inReadingOrder,
   locatorOf,
   type RemarksAt,
@@ -52,7 +53,7 @@ import { readStoreTemplate } from './store-template.ts'
 export interface ReadProject {
   readonly source: ProjectSource
   /** Warnings, sorted by file and line. */
-  readonly findings: readonly Finding[]
+  readonly findings: readonly Remark[]
   readonly open: OpenContent
 }
 
@@ -215,7 +216,7 @@ async function secretValuesOf(
       const value = await stage.evaluate(`\${${name}-}`, { values })
       if (value === '' || value !== withVariables(value)) {
         at([kind, key, 'environment']).refuse(
-          `${name} has no value of its own. To do: set it in .env`,
+          advise(`${name} has no value of its own`, 'set it in .env'),
         )
       }
       found[name] = value

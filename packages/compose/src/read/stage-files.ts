@@ -2,6 +2,7 @@
  * Finds and stages all files that Compose will read, following `include`, `extends` and `env_file`.
  */
 import { basename, dirname, join, relative, resolve } from 'node:path'
+import { advise } from '@mycelium/interface/errors'
 import { coolifyEntriesIn } from '../core/read/dialects/coolify.ts'
 import { outsideMessage } from '../core/read/move-paths.ts'
 import {
@@ -47,7 +48,7 @@ export async function stageProject(
   if (!isFolder && usualFilesIn(folder).includes(first)) {
     for (const left of overrideFilesIn(folder).filter((one) => !files.includes(one))) {
       remarksOn({ file: basename(left) }, stage.findings).warn(
-        'is not read, since a file is named. To do: name the directory',
+        advise('is not read, since a file is named', 'name the directory'),
       )
     }
   }
@@ -77,7 +78,7 @@ async function findFiles(stage: Stage, { environment = {} }: ReadProjectInit): P
       : 'name a file or another directory'
     stage.refuse(
       { file: '' },
-      `${folder} has no compose.yaml or docker-compose.yml. To do: ${remedy}`,
+      advise(`${folder} has no compose.yaml or docker-compose.yml`, remedy),
     )
   }
   const files = isListed
@@ -88,7 +89,7 @@ async function findFiles(stage: Stage, { environment = {} }: ReadProjectInit): P
   if (dirname(files[0] ?? '') !== folder) {
     stage.refuse(
       { file: '' },
-      'the first file of COMPOSE_FILE is in another directory. To do: name its files by -f',
+      advise('the first file of COMPOSE_FILE is in another directory', 'name its files by -f'),
     )
   }
   return files

@@ -3,10 +3,11 @@ import { mkdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, join, relative, resolve } from 'node:path'
 import { prepareComposeProgram } from '@mycelium/images'
+import { advise, type Advised } from '@mycelium/interface/errors'
 import { isWithin } from '../core/file-merge.ts'
 import { explainComplaints } from '../core/read/complaints.ts'
 import { findOversized } from '../core/read/expansion.ts'
-import { type Finding, type OutlineEntry, remarksOn, type Spot } from '../core/read/outline.ts'
+import { type Remark, type OutlineEntry, remarksOn, type Spot } from '../core/read/outline.ts'
 import { envLine, type EnvRole, outlineEnvFile, unescaped } from '../core/read/variables.ts'
 import { ProjectRefusedError } from '../errors.ts'
 import {
@@ -26,7 +27,7 @@ const TEXTS_MAX = 1_024
 
 export class Stage {
   readonly folder: string
-  readonly findings: Finding[] = []
+  readonly findings: Remark[] = []
   outline: readonly OutlineEntry[] = []
   /** The file to report for findings that have no more precise location. */
   firstFile = ''
@@ -127,7 +128,7 @@ export class Stage {
     if (this.isRefused) throw new ProjectRefusedError(this.findings)
   }
 
-  refuse(spot: Spot, message: string): never {
+  refuse(spot: Spot, message: string | Advised): never {
     remarksOn(spot, this.findings).refuse(message)
     throw new ProjectRefusedError(this.findings)
   }
@@ -173,9 +174,9 @@ export class Stage {
   addOutline(entries: readonly OutlineEntry[]): void {
     this.outline = [...this.outline, ...entries]
     const garbled = entries.find(({ value }) => value?.includes('\ufffd'))
-    if (garbled) this.refuse(garbled, 'this is not UTF-8. To do: save the file as UTF-8')
+    if (garbled) this.refuse(garbled, advise('this is not UTF-8', 'save the file as UTF-8'))
     for (const entry of entries.filter(({ value = '' }) => /^[“„‘].*[”“’]$/.test(value))) {
-      remarksOn(entry, this.findings).warn('curly quotes are part of the value. To do: write "')
+      remarksOn(entry, this.findings).warn(advise('curly quotes are part of the value', 'write "'))
     }
   }
 
@@ -237,8 +238,11 @@ export class Stage {
     if (exceeded !== undefined) {
       this.refuse(
         { file },
-        `with its variables and env files the project is too large: Compose needs more than ` +
-          `${exceeded} for it. To do: mount large values as files, or split the project`,
+        advise(
+          'with its variables and env files the project is too large: Compose needs more than ' +
+            `${exceeded} for it`,
+          'mount large values as files, or split the project',
+        ),
       )
     }
     const text = `${stderr}\n${failure}`.replaceAll(`${cwd}/`, '').replaceAll(this.#root.path, '')

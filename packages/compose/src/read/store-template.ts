@@ -1,6 +1,7 @@
 /** Finds out whether a project is an app store's template, and stages what that store would add. */
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { advise } from '@mycelium/interface/errors'
 import { readCasaOs } from '../core/read/dialects/casaos.ts'
 import { readCoolify } from '../core/read/dialects/coolify.ts'
 import {
@@ -62,7 +63,7 @@ export async function readStoreTemplate(
   const dialect =
     DIALECTS.reduce<Dialect | undefined>((found, read) => found ?? read(template), undefined) ?? {}
   if (variables.isTooLarge) {
-    const message = "the template's variables are too large. To do: mount long values as files"
+    const message = advise("the template's variables are too large", 'mount long values as files')
     stage.refuse({ file: stage.firstFile }, message)
   }
   // Compose would only add complaints about what the dialect could not fill in.

@@ -1,3 +1,4 @@
+import { type Advised, advisedOf } from '@mycelium/interface/errors'
 import { describe, expect, it } from 'vitest'
 import type { ComposeService } from '../../src/core/project-source.ts'
 import { adaptModel } from '../../src/core/read/adapt-model.ts'
@@ -8,7 +9,10 @@ type Services = Readonly<Record<string, ComposeService>>
 
 function plan(services: Services, syntax: 'compose' | 'run' = 'compose') {
   const said: string[] = []
-  const at = () => ({ warn: (line: string) => void said.push(line), refuse: expect.fail })
+  const at = () => ({
+    warn: (line: string | Advised) => void said.push(advisedOf(line).message),
+    refuse: () => expect.fail('it is refused'),
+  })
   const how = { dialect: {}, outline: [], mayGuess: syntax === 'compose', at }
   const { model, added } = adaptModel({ services }, how)
   const source = fixPorts(model, { enginePort: 2_376, added }, at)

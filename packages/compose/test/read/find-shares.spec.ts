@@ -1,3 +1,4 @@
+import { advisedOf } from '@mycelium/interface/errors'
 import { expect, it } from 'vitest'
 import { shareLines } from '../../src/component/cli/deploy-shares.ts'
 import type { ComposeModel, ComposeMount } from '../../src/core/project-source.ts'
@@ -21,8 +22,8 @@ const ON_MEDIA = '/srv/mycelium-shares/media.r'
 async function read(model: ComposeModel, sharePaths: Texts = {}, paths: Texts = {}) {
   const said: string[] = []
   const at = () => ({
-    refuse: (message: string) => void said.push(`refusal: ${message}`),
-    warn: (message: string) => void said.push(`warning: ${message}`),
+    refuse: (message: unknown) => void said.push(`refusal: ${advisedOf(message).message}`),
+    warn: (message: unknown) => void said.push(`warning: ${advisedOf(message).message}`),
   })
   const init = { path: '.', sharePaths, findShares: () => Promise.resolve({ known, paths }) }
   const found = await findShares({ name: 'film', folder: '/home/film', model, at }, init)

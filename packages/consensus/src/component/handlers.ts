@@ -104,7 +104,7 @@ const proposalsIn = (manager: LogManager): ProposalStatus[] =>
 
 function checkFull({ state, context }: LogManager): void {
   if (fullNodesIn(state).includes(context.membership.node)) return
-  throw new UsageError(`only full nodes decide. To do: ${NEEDS_FULL_NODE}`)
+  throw new UsageError('only full nodes decide', { remedy: NEEDS_FULL_NODE })
 }
 
 async function propose(

@@ -2,13 +2,14 @@
 import { join } from 'node:path'
 import {
   codeOf,
+  explainError,
   type NodeContext,
   NotReadyError,
   ReconcileLoop,
-  withRemedy,
 } from '@mycelium/component'
 import { type MandatedState, NotMemberError, mandatedOf } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
+import type { Advised } from '@mycelium/interface/errors'
 import { SEAT } from '../core/members.ts'
 import { type Codec, encode } from '../wire.ts'
 import { genesisDataOf, SIGNED_GENESIS, fullNodesIn, isCurrent } from './signed-genesis.ts'
@@ -47,7 +48,7 @@ export class LogManager implements ReconcilerDeps, AsyncDisposable {
   /** The open log's reconciler. It is absent if there is no log or it cannot be opened. */
   reconciler: Reconciler | undefined
   /** Why the last reconcile pass failed, if it did. */
-  failure: string | undefined
+  failure: Advised | undefined
   readonly #keys: VoteKeys
   readonly #ended = new AbortController()
   /** The saved progress, which is used while no log is open. */
@@ -179,8 +180,9 @@ export class LogManager implements ReconcilerDeps, AsyncDisposable {
       await this.reconciler?.reconcile()
       this.failure = undefined
     } catch (error) {
-      const failure = withRemedy(error)
-      if (failure !== this.failure) logger.log('error', 'decisions are held up', { error })
+      const failure = explainError(error)
+      if (failure.message !== this.failure?.message)
+        logger.log('error', 'decisions are held up', { error })
       this.failure = failure
     }
     this.rpc.poll(this.#polled)

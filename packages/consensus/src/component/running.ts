@@ -40,8 +40,8 @@ export async function createConsensusComponent(
     partners: () => manager.partners,
     // A node without a quorum still counts as healthy.
     checks: () => {
-      const message = manager.failure ?? status()?.message ?? 'nothing so far'
-      return [{ name: 'decisions', ok: manager.failure === undefined, message }]
+      const said = manager.failure ?? { message: status()?.message ?? 'nothing so far' }
+      return [{ name: 'decisions', ok: manager.failure === undefined, ...said }]
     },
     metrics: () => metricsOf(status(), manager.reconciler?.barred.length ?? 0),
     status: () => ({ fields: manager.reconciler ? { decisions: status() } : {} }),

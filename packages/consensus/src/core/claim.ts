@@ -29,7 +29,7 @@ export interface SealClaim {
   readonly spec: Spec
 }
 
-export interface Finding {
+export interface ConductFinding {
   readonly node: NodeId
   readonly cause: 'agreed' | 'contradicted' | 'lied'
   /** The incident. A finding counts once per incident, in however many forms it is shown. */
@@ -39,7 +39,7 @@ export interface Finding {
 /** The claim of a final result or of evidence. Its age is that of its votes and of its task. */
 export interface ConductClaim {
   readonly type: 'conduct'
-  readonly findings: readonly Finding[]
+  readonly findings: readonly ConductFinding[]
   readonly height?: number
   readonly time?: UnixMs
 }
@@ -85,9 +85,9 @@ export function proveEntry(
 
 const findingsOf = (
   nodes: readonly NodeId[],
-  cause: Finding['cause'],
+  cause: ConductFinding['cause'],
   occasion: string,
-): Finding[] => nodes.map((node) => ({ node, cause, occasion }))
+): ConductFinding[] => nodes.map((node) => ({ node, cause, occasion }))
 
 function resultIn(crypto: Crypto, roster: Roster, data: Uint8Array): ConductClaim {
   const certificate = decode(RESULT_CERTIFICATE, data, ENTRY_BYTES_MAX)

@@ -5,7 +5,7 @@
 import type { NodeId, UnixMs } from '@mycelium/interface'
 import { DAY_MS, EVIDENCE_DAYS, TRUST_POINTS_MAX } from '../constants.ts'
 import { integer, list, oneOf, optional, pair, struct, text, type Codec } from '../wire.ts'
-import { AHEAD_MS_MAX, type ConductClaim, type Finding, type Verdict } from './claim.ts'
+import { AHEAD_MS_MAX, type ConductClaim, type ConductFinding, type Verdict } from './claim.ts'
 import type { LogGenesis } from './lineage.ts'
 import type { MemberChange } from './members.ts'
 import { dayOf, firstStanding, STANDING, standingAfter, TRUST_FOUNDER, TRUST_NEW } from './trust.ts'
@@ -46,7 +46,7 @@ export const TRUST_STATE: Codec<TrustState> = struct<TrustState>({
 })
 
 const EVIDENCE_MS = EVIDENCE_DAYS * DAY_MS
-const markOf = ({ cause, node, occasion }: Finding): string => `${cause} ${node} ${occasion}`
+const markOf = ({ cause, node, occasion }: ConductFinding): string => `${cause} ${node} ${occasion}`
 
 export class TrustBook {
   /** The standings that the last height changed. */
@@ -127,7 +127,7 @@ export class TrustBook {
     { findings, height = Infinity, time = Infinity }: ConductClaim,
     members: readonly NodeId[],
     moment: Moment,
-  ): Finding[] {
+  ): ConductFinding[] {
     return findings.filter((finding) => {
       const standing = this.standingOf(finding.node)
       if (standing === undefined || !members.includes(finding.node)) return false
@@ -137,7 +137,11 @@ export class TrustBook {
     })
   }
 
-  #change(node: NodeId, cause: Finding['cause'] | 'idle' | 'pardoned', moment: Moment): void {
+  #change(
+    node: NodeId,
+    cause: ConductFinding['cause'] | 'idle' | 'pardoned',
+    moment: Moment,
+  ): void {
     const before = this.standingOf(node)
     const after = before && standingAfter(before, cause, moment)
     if (after !== undefined && after !== before) this.#write(after, cause, moment)

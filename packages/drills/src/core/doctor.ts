@@ -2,7 +2,7 @@
 import { largestGuest } from '@mycelium/vms/core'
 import { checkGateway, type GatewayFacts } from './gateway-check.ts'
 
-/** The facts about one machine. A failed `Finding` has the reason, and possibly a fix. */
+/** The facts about one machine. A failed `CheckResult` has the reason, and possibly a fix. */
 export interface DoctorFacts {
   /** `uname -r`. */
   readonly kernelRelease: string
@@ -11,7 +11,7 @@ export interface DoctorFacts {
   /** The current clock source, if the kernel reports it. */
   readonly clockSource: string | undefined
   /** The methods of finding dirty pages that passed their self-test here, the best first. */
-  readonly tiers: Finding<{
+  readonly tiers: CheckResult<{
     readonly works: readonly string[]
     readonly rejected: readonly { readonly tier: string; readonly reason: string }[]
     readonly hashMsPerGibibyte?: number
@@ -22,9 +22,9 @@ export interface DoctorFacts {
   readonly mayTraceAll: boolean
   readonly isRoot: boolean
   /** QEMU's path and version. */
-  readonly qemu: Finding<string>
+  readonly qemu: CheckResult<string>
   /** The kernel package of the guest image, if the image could be prepared. */
-  readonly guestImage: Finding<string>
+  readonly guestImage: CheckResult<string>
   /** True if the guest image is missing because no package server sent anything. */
   readonly isOffline?: boolean
   /** True if the guest image is missing because its download was not allowed. */
@@ -35,16 +35,16 @@ export interface DoctorFacts {
     | undefined
   readonly memoryAvailableBytes: number | undefined
   /** The temporary directory, if a demo can use it. */
-  readonly temporaryFolder: Finding<string>
+  readonly temporaryFolder: CheckResult<string>
   /** Whether guests and Compose can be downloaded here. */
-  readonly apt?: Finding<unknown>
+  readonly apt?: CheckResult<unknown>
   /** Why no test network can be created here. Empty if one can. */
   readonly whyNoNetwork: string
   /** True if passt is installed. It connects projects to the Internet, and VMs without root. */
   readonly hasPasst: boolean
   readonly guestPath?: GatewayFacts['guestPath']
   /** Whether an unnamed file could be created in /dev/shm. */
-  readonly memoryFile: Finding<true>
+  readonly memoryFile: CheckResult<true>
   /** The local node's status. Absent if no node responds. */
   readonly node?: NodeFacts | undefined
 }
@@ -55,7 +55,7 @@ export interface NodeFacts {
   readonly warnings?: readonly Readonly<Record<'name' | 'message' | 'fix', string>>[] | undefined
 }
 
-export type Finding<Value> =
+export type CheckResult<Value> =
   | { readonly value: Value }
   | { readonly problem: string; readonly fix?: string }
 

@@ -2,6 +2,7 @@
 import { freemem } from 'node:os'
 import type { MemberStatus, NodeStatus } from '@mycelium/component'
 import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import { toDo } from '@mycelium/interface/errors'
 import { MEMORY_NEEDED_BYTES } from '../core/doctor.ts'
 import {
   type Guests,
@@ -96,8 +97,7 @@ async function findGuests(options: DoctorOptions): Promise<Guests> {
   options.signal?.throwIfAborted()
   if ('problem' in qemu) throw new UnmeasurableError('no-guest', qemu.problem)
   if ('problem' in guestImage) {
-    const fix = guestImage.fix === undefined ? '' : `. To do: ${guestImage.fix}`
-    throw new UnmeasurableError('no-guest', guestImage.problem + fix)
+    throw new UnmeasurableError('no-guest', toDo(guestImage.problem, guestImage.fix))
   }
   if ('problem' in tiers) throw new DrillFailedError(tiers.problem)
   return {

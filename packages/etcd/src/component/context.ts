@@ -17,7 +17,7 @@ export const SPACES = {
 export function checkFullNode({ membership }: NodeContext): void {
   const type = membership.status().network?.certificate.nodeType
   if (type !== undefined && keepsState(type)) return
-  throw new KeyValueDeniedError(
-    `the etcd API needs a full node, and this one is of type ${type}. To do: ${NEEDS_FULL_NODE}`,
-  )
+  throw new KeyValueDeniedError(`the etcd API needs a full node, and this one is of type ${type}`, {
+    remedy: NEEDS_FULL_NODE,
+  })
 }

@@ -4,6 +4,7 @@
 import { isIPv6 } from 'node:net'
 import { hostname, networkInterfaces } from 'node:os'
 import type { Check, Offer } from '@mycelium/component'
+import { type Advised, advisedOf, prefixed } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import { certifyServer } from '../authority.ts'
 import type { EtcdMember } from '../cluster-service.ts'
@@ -35,7 +36,7 @@ export class UsersServer implements AsyncDisposable {
   readonly #ended = new AbortController()
   #admitted: ReadonlyMap<string, string> = new Map()
   #server: EtcdServer | undefined
-  #trouble = 'it waits for the shared state'
+  #trouble: Advised = { message: 'it waits for the shared state' }
   #unlisten = (): void => {}
   urls: readonly string[] = []
 
@@ -61,7 +62,7 @@ export class UsersServer implements AsyncDisposable {
       try {
         await this.#serve()
       } catch (error) {
-        this.#trouble = (error as Error).message
+        this.#trouble = advisedOf(error)
         await pause(RETRY_MS, signal, this.#context.clock)
       }
     }
@@ -108,7 +109,8 @@ export class UsersServer implements AsyncDisposable {
 
   check(): Check {
     const ok = this.#server !== undefined
-    return { name: 'etcd', ok, message: ok ? 'served' : `etcdListen: ${this.#trouble}` }
+    const said = ok ? { message: 'served' } : prefixed('etcdListen: ', this.#trouble)
+    return { name: 'etcd', ok, ...said }
   }
 
   offers(): Offer[] {

@@ -1,6 +1,7 @@
 /** Puts alerts into words. */
+import { toDo } from '@mycelium/interface/errors'
 import type { AlertStep } from './alerts.ts'
-import type { Finding } from './facts.ts'
+import type { VerdictFinding } from './facts.ts'
 
 /** The most findings that one message lists. */
 const FINDINGS_MAX = 10
@@ -18,7 +19,7 @@ export interface AlertMessage {
   readonly title: string
   /** The whole message, as plain text. */
   readonly text: string
-  readonly findings: readonly Finding[]
+  readonly findings: readonly VerdictFinding[]
 }
 
 /** The network at the moment of a message. */
@@ -43,7 +44,10 @@ export function alertMessage(
 }
 
 /** Returns the weekly message about the projects that can be updated. */
-export function reminderMessage(all: readonly Finding[], { network }: Occasion): AlertMessage {
+export function reminderMessage(
+  all: readonly VerdictFinding[],
+  { network }: Occasion,
+): AlertMessage {
   const count = all.length === 1 ? '1 project' : `${all.length} projects`
   const { text, findings } = listing(`In ${network}, ${count} can be updated.`, all)
   const title = `${network}: ${count} can be updated`
@@ -57,13 +61,13 @@ export function testMessage({ network, verdict }: Occasion): AlertMessage {
 
 function listing(
   opening: string,
-  all: readonly Finding[],
+  all: readonly VerdictFinding[],
 ): Pick<AlertMessage, 'text' | 'findings'> {
   const findings = all.slice(0, FINDINGS_MAX)
   const more = all.length - findings.length
   const text = [
     opening,
-    ...findings.map(({ message, fix }) => `${message}\nTo do: ${fix}`),
+    ...findings.map(({ message, fix }) => `${message}\n${toDo('', fix)}`),
     ...(more > 0 ? [`mycelium overview lists ${more} more.`] : []),
   ].join('\n\n')
   return { text, findings }

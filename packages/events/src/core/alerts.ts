@@ -1,6 +1,6 @@
 /** Decides when a receiver is told that trouble has begun, and that it is over. */
 import { DistinctKeys } from './distinct-keys.ts'
-import type { Finding } from './facts.ts'
+import type { VerdictFinding } from './facts.ts'
 import type { Overview } from './overview.ts'
 
 /** An expected finding must last this many delays before it causes an alert. */
@@ -19,7 +19,11 @@ export interface Incident {
 
 /** The next thing to do for one receiver. `open` is its list of incidents afterwards. */
 export type AlertStep = { readonly open: readonly Incident[] } & (
-  | { readonly type: 'begun'; readonly incident: Incident; readonly findings: readonly Finding[] }
+  | {
+      readonly type: 'begun'
+      readonly incident: Incident
+      readonly findings: readonly VerdictFinding[]
+    }
   | { readonly type: 'ended'; readonly incident: Incident }
   /**
    * Nothing is sent. Some findings of an incident have ended, so that their return is news again,
@@ -43,7 +47,7 @@ export class FindingAges {
   readonly #delayMs: number
   readonly #ages = new Map<string, Age>()
   readonly #keys = new DistinctKeys()
-  #present: readonly Finding[] = []
+  #present: readonly VerdictFinding[] = []
   #now = -Infinity
   /** Since when every overview has been complete. Only those prove that a finding is absent. */
   #completeSince = Infinity
@@ -53,7 +57,7 @@ export class FindingAges {
   }
 
   /** The findings of the last overview, without advice. */
-  get present(): readonly Finding[] {
+  get present(): readonly VerdictFinding[] {
     return this.#present
   }
 
@@ -70,7 +74,7 @@ export class FindingAges {
     for (const key of this.#ages.keys()) if (this.hasEnded(key)) this.#ages.delete(key)
   }
 
-  isDue({ key, isExpected }: Finding): boolean {
+  isDue({ key, isExpected }: VerdictFinding): boolean {
     const { presentMs = 0 } = this.#ages.get(key) ?? {}
     return presentMs >= this.#delayMs * (isExpected ? EXPECTED_DELAYS : 1)
   }
@@ -81,7 +85,7 @@ export class FindingAges {
   }
 
   /** True if the alert of the finding with that key also covers `finding`. */
-  isConsequence(finding: Finding, key: string): boolean {
+  isConsequence(finding: VerdictFinding, key: string): boolean {
     const { dependsOn = [], severity } = finding
     const isCause = dependsOn.includes(key.replace(/\/.*/, '')) && !this.hasEnded(key)
     // A service passes through lesser states while it recovers.
@@ -118,7 +122,7 @@ export function nextAlert(open: readonly Incident[], ages: FindingAges): AlertSt
     return nextAlert(next, ages) ?? { type: 'narrowed', open: next }
   }
   // A machine that returns with a fault prolongs its outage. Only a lasting one is news of its own.
-  const prolongs = ({ key, severity }: Finding): boolean =>
+  const prolongs = ({ key, severity }: VerdictFinding): boolean =>
     severity !== 'critical' && told.has(outageOf(key))
   const due = findings.find((one) => ages.isDue(prolongs(one) ? { ...one, isExpected: true } : one))
   if (due !== undefined) {
@@ -135,7 +139,7 @@ export function nextAlert(open: readonly Incident[], ages: FindingAges): AlertSt
   )
   const narrowed = open.map((one) => {
     // The all-clear for a machine does not wait for a service that has an alert of its own.
-    const holds = ({ key }: Finding): boolean =>
+    const holds = ({ key }: VerdictFinding): boolean =>
       !told.has(key) || one.keys.includes(key) || withoutState(key) === withoutState(one.id)
     const troubled = new Set(going.filter(holds).map(({ key }) => withoutState(key)))
     for (const { key } of findings.filter(prolongs)) troubled.add(outageOf(key))

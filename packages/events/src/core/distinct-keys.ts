@@ -1,6 +1,6 @@
-import type { Finding } from './facts.ts'
+import type { VerdictFinding } from './facts.ts'
 
-type Keyed = Pick<Finding, 'key' | 'message'>
+type Keyed = Pick<VerdictFinding, 'key' | 'message'>
 
 /**
  * Tells apart findings that have the same key, because their kind has no subject. Each keeps its

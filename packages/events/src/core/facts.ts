@@ -35,11 +35,15 @@ export interface NetworkFacts {
   /** The warnings of `status`. */
   readonly warnings: readonly StatusWarning[]
   /** The survey, or why there is none. */
-  readonly survey: Survey | 'no-majority' | 'revoked' | { readonly failure: string }
+  readonly survey:
+    | Survey
+    | 'no-majority'
+    | 'revoked'
+    | { readonly failure: string; readonly remedy?: string | undefined }
 }
 
 /** Something that the owner of a network should know, with its remedy. */
-export interface Finding {
+export interface VerdictFinding {
   /**
    * It stays the same while the cause lasts, even if the message changes. The findings of one
    * service differ only in the state that follows a `#`.

@@ -1,16 +1,17 @@
 /** Lists what is wrong with a network. */
 import {
   defineFindings,
-  type Finding as Reported,
+  type Finding,
   type ServiceReport,
   type StatusWarning,
 } from '@mycelium/component/core'
-import type { Finding, MachineFacts, NetworkFacts, Survey } from './facts.ts'
+import type { Advised } from '@mycelium/interface/errors'
+import type { MachineFacts, NetworkFacts, Survey, VerdictFinding } from './facts.ts'
 
 /** The key of {@link noMajorityFinding}. */
 export const NO_MAJORITY = 'no-majority'
 
-const SEVERITIES: readonly Finding['severity'][] = ['critical', 'warning', 'advice']
+const SEVERITIES: readonly VerdictFinding['severity'][] = ['critical', 'warning', 'advice']
 const BAD_STATES = ['down', 'degraded', 'unprotected', 'starting'] as const
 /** These warnings follow a revocation or a recovery, and must not hide the state of services. */
 const LAST = ['backup-paused', 'secret-known']
@@ -205,10 +206,10 @@ export const VERDICT_FINDINGS = defineFindings({
  * gravest. Among equals, drains come first, then the services that keep clients out or lack
  * protection, and then causes before their effects.
  */
-export function findingsOf(facts: NetworkFacts): Finding[] {
+export function findingsOf(facts: NetworkFacts): VerdictFinding[] {
   if (facts.survey === 'revoked') return surveyFindings(facts)
   const surveyed = surveyFindings(facts)
-  const isUrgent = ({ key, isExpected }: Finding): boolean =>
+  const isUrgent = ({ key, isExpected }: VerdictFinding): boolean =>
     key.endsWith('#unprotected') || (key.endsWith('#starting') && !isExpected)
   const all = [
     ...facts.machines.filter((one) => !isDead(one)).flatMap(machineFindings),
@@ -218,8 +219,9 @@ export function findingsOf(facts: NetworkFacts): Finding[] {
   ]
   const isNeeded = facts.survey === NO_MAJORITY || surveyed.some(({ key }) => key.endsWith('#down'))
   const death = VERDICT_FINDINGS[isNeeded ? 'needed' : 'unreachable']
-  const deathFinding = ({ name, node }: MachineFacts): Finding => inVerdict(death({ name, node }))
-  const isLast = ({ key }: Finding): boolean => LAST.includes(key.replace(/\/.*/, ''))
+  const deathFinding = ({ name, node }: MachineFacts): VerdictFinding =>
+    inVerdict(death({ name, node }))
+  const isLast = ({ key }: VerdictFinding): boolean => LAST.includes(key.replace(/\/.*/, ''))
   const last = all.filter(isLast).sort((one, other) => one.key.localeCompare(other.key))
   const ordered = [...all.filter((one) => !isLast(one)), ...last]
   return [
@@ -229,11 +231,11 @@ export function findingsOf(facts: NetworkFacts): Finding[] {
 }
 
 /** Returns the finding of a node that cannot use the shared state. */
-export function noMajorityFinding(observer: string): Finding {
+export function noMajorityFinding(observer: string): VerdictFinding {
   return inVerdict(VERDICT_FINDINGS[NO_MAJORITY]({ observer }))
 }
 
-function inVerdict({ name, subject, message, fix, kind }: Reported): Finding {
+function inVerdict({ name, subject, message, fix, kind }: Finding): VerdictFinding {
   // Any other first word is a name, whose case must stay.
   const isWord = String(kind.message).startsWith('the ')
   return {
@@ -250,7 +252,7 @@ function isDead({ isReachable, drain = '' }: MachineFacts): boolean {
   return !isReachable && !/^(?:drained|rebooting)/.test(drain)
 }
 
-function machineFindings(machine: MachineFacts): Finding[] {
+function machineFindings(machine: MachineFacts): VerdictFinding[] {
   const { name, node, isReachable, drain, hasExpiredCertificate } = machine
   if (drain !== undefined) {
     const kind = drain === 'resuming' ? drain : drain.includes('reboot') ? 'reboot' : 'drain'
@@ -261,7 +263,7 @@ function machineFindings(machine: MachineFacts): Finding[] {
 }
 
 /** Words a warning of `status` for a reader who does not sit at the node that gives it. */
-export function warningFinding(warning: StatusWarning, observer: string): Finding {
+export function warningFinding(warning: StatusWarning, observer: string): VerdictFinding {
   const { name, node, subject, isAdvice, isCritical } = warning
   const [message = '', fix = ''] = [warning.message, warning.fix].map((text) =>
     node === undefined ? text.replaceAll(/\bthis (?:node|machine)\b/g, observer) : text,
@@ -275,12 +277,14 @@ export function warningFinding(warning: StatusWarning, observer: string): Findin
   }
 }
 
-function surveyFindings(facts: NetworkFacts): Finding[] {
+function surveyFindings(facts: NetworkFacts): VerdictFinding[] {
   const { survey, observer, machines } = facts
   if (survey === 'no-majority') return [noMajorityFinding(observer)]
   if (survey === 'revoked') return [inVerdict(VERDICT_FINDINGS.revoked({ observer }))]
-  if ('failure' in survey)
-    return [inVerdict(VERDICT_FINDINGS.unchecked({ observer, why: survey.failure }))]
+  if ('failure' in survey) {
+    const why = { message: survey.failure, remedy: survey.remedy }
+    return [inVerdict(VERDICT_FINDINGS.unchecked({ observer, why }))]
+  }
   // Only another machine can protect what the last one runs.
   const alone = { fix: VERDICT_FINDINGS['one-machine']().fix }
   const ofServices = survey.services
@@ -291,36 +295,40 @@ function surveyFindings(facts: NetworkFacts): Finding[] {
   const all = [...ofServices, ...riskFindings(survey, machines), ...siteFindings(survey, facts)]
   const isMaintenance = machines.some(({ drain }) => drain !== undefined)
   // A start that keeps clients out is an outage, also during maintenance.
-  const isHarmless = ({ key, severity }: Finding): boolean =>
+  const isHarmless = ({ key, severity }: VerdictFinding): boolean =>
     severity === 'warning' && !key.endsWith('#starting')
   return all.map((one) => (isMaintenance && isHarmless(one) ? { ...one, isExpected: true } : one))
 }
 
-function serviceFindings(report: ServiceReport): Finding[] {
-  const { kind, name, state, message, risk, delayed, slowed, dependsOn, isSilent, details } = report
+function serviceFindings(report: ServiceReport): VerdictFinding[] {
+  const { kind, name, state, remedy, remedies, dependsOn, isSilent, details } = report
   const besides = [
-    ['at-risk', risk],
-    ['delayed', delayed],
-    ['slowed', slowed],
+    ['at-risk', 'risk'],
+    ['delayed', 'delayed'],
+    ['slowed', 'slowed'],
   ] as const
   const findingOf = (
     code: (typeof BAD_STATES)[number] | 'deploying' | (typeof besides)[number][0],
-    why: string,
-  ): Finding => ({
+    why: Advised,
+  ): VerdictFinding => ({
     ...inVerdict(VERDICT_FINDINGS[code]({ kind, name, why, details })),
     key: `${kind}/${name}#${code}`,
   })
-  if (report.isDeploying) return [findingOf('deploying', message)]
+  if (report.isDeploying) return [findingOf('deploying', { message: report.message })]
   const ofState = BAD_STATES.filter((one) => one === state).map((bad) => ({
-    ...findingOf(bad, message.replace(`${state}: `, '')),
+    ...findingOf(bad, { message: report.why ?? report.message, remedy }),
     ...(state === 'starting' && !isSilent && { isExpected: true }),
     ...(dependsOn && { dependsOn }),
   }))
-  return [...ofState, ...besides.flatMap(([code, why]) => (why ? findingOf(code, why) : []))]
+  const others = besides.flatMap(([code, field]) => {
+    const message = report[field]
+    return message ? findingOf(code, { message, remedy: remedies?.[field] }) : []
+  })
+  return [...ofState, ...others]
 }
 
 /** Reports the machines whose failure would stop the whole network. */
-function riskFindings({ shortfalls }: Survey, machines: readonly MachineFacts[]): Finding[] {
+function riskFindings({ shortfalls }: Survey, machines: readonly MachineFacts[]): VerdictFinding[] {
   const needed = machines.filter(({ node }) =>
     shortfalls.get(node)?.some(({ severity }) => severity === 'blocked'),
   )
@@ -334,7 +342,10 @@ function riskFindings({ shortfalls }: Survey, machines: readonly MachineFacts[])
 }
 
 /** Reports the sites whose loss would stop a network that is to survive it. */
-function siteFindings(survey: Survey, { sites = [], survivesSiteLoss }: NetworkFacts): Finding[] {
+function siteFindings(
+  survey: Survey,
+  { sites = [], survivesSiteLoss }: NetworkFacts,
+): VerdictFinding[] {
   if (!survivesSiteLoss) return []
   const needed = sites.filter((site) =>
     survey.siteShortfalls?.get(site)?.some(({ severity }) => severity === 'blocked'),

@@ -1,6 +1,6 @@
 /** Decides whether all is well, which machine may fail, and what to do. */
 import type { ServiceReport, Shortfall } from '@mycelium/component/core'
-import type { Finding, MachineFacts, NetworkFacts, Survey } from './facts.ts'
+import type { VerdictFinding, MachineFacts, NetworkFacts, Survey } from './facts.ts'
 import { findingsOf } from './findings.ts'
 
 export interface MachineOverview extends Pick<MachineFacts, 'witnessLink'> {
@@ -31,7 +31,7 @@ export interface Overview {
   /** Absent in a network with one site. */
   readonly sites?: readonly SiteOverview[] | undefined
   /** Dead machines first, and then the gravest. */
-  readonly findings: readonly Finding[]
+  readonly findings: readonly VerdictFinding[]
 }
 
 /** Returns the verdict on a network. It never calls a network well that it could not check. */
@@ -44,17 +44,15 @@ export function overviewOf(facts: NetworkFacts): Overview {
     name,
     ...effectOf(survey?.siteShortfalls?.get(name)),
   }))
-  const has = (level: Finding['severity']) => findings.some(({ severity }) => severity === level)
+  const has = (level: VerdictFinding['severity']) =>
+    findings.some(({ severity }) => severity === level)
   return {
     level: (['critical', 'warning'] as const).find(has) ?? 'well',
     verdict: [
-      ...stateSentences(findings),
-      toleranceSentence(machines),
+      ...openingOf(findings, machines),
       ...siteSentence(sites),
       ...soleSentences(survey),
-    ]
-      .join(' ')
-      .replace(/^All is well\. No /, 'All is well, but no '),
+    ].join(' '),
     observer: facts.observer,
     isComplete: survey !== undefined,
     services: survey?.services ?? [],
@@ -84,9 +82,24 @@ function effectOf(shortfalls: readonly Shortfall[] | undefined): Omit<SiteOvervi
   }
 }
 
-function stateSentences(findings: readonly Finding[]): string[] {
+/** Says what is wrong, and which machine may fail. */
+function openingOf(
+  findings: readonly VerdictFinding[],
+  machines: readonly MachineOverview[],
+): string[] {
   const problems = findings.filter(({ severity }) => severity !== 'advice')
-  if (problems.length === 0) return ['All is well.']
+  if (problems.length > 0) return [...problemSentences(problems), toleranceSentence(machines, 'No')]
+  const up = machines.filter(isInService)
+  return up.every(({ mayFail }) => mayFail === false)
+    ? ['All is well,', toleranceSentence(machines, 'but no')]
+    : ['All is well.', toleranceSentence(machines, 'No')]
+}
+
+function isInService({ state, mayFail }: MachineOverview): boolean {
+  return state === 'up' || mayFail === false
+}
+
+function problemSentences(problems: readonly VerdictFinding[]): string[] {
   // A dead machine must not hide that something does not work.
   const outage = problems.find(({ severity }) => severity === 'critical')
   const told = problems.filter((one, at) => at === 0 || one === outage).map(headlineOf)
@@ -96,7 +109,7 @@ function stateSentences(findings: readonly Finding[]): string[] {
 }
 
 /** Returns a finding's first clause. A single word before a colon only names its machine. */
-function headlineOf({ message }: Finding): string {
+function headlineOf({ message }: VerdictFinding): string {
   return `${/^(?:\S+: )*.*?(?=[:;.] |\.?$)/s.exec(message)?.[0]}.`
 }
 
@@ -111,13 +124,13 @@ function siteSentence(sites: readonly SiteOverview[]): string[] {
   return [`Of the sites, only ${spare.join(' or ')} may fail.`]
 }
 
-function toleranceSentence(machines: readonly MachineOverview[]): string {
-  const up = machines.filter(({ state, mayFail }) => state === 'up' || mayFail === false)
+function toleranceSentence(machines: readonly MachineOverview[], no: 'No' | 'but no'): string {
+  const up = machines.filter(isInService)
   if (up.some(({ mayFail }) => mayFail === undefined))
     return 'It is not known which machine may fail.'
   const machine = up.length < machines.length ? 'further machine' : 'machine'
   const needed = up.filter(({ mayFail }) => !mayFail).map(({ name }) => name)
-  if (needed.length === up.length) return `No ${machine} may fail.`
+  if (needed.length === up.length) return `${no} ${machine} may fail.`
   const spare = up.filter(({ mayFail }) => mayFail).map(({ name }) => name)
   if (spare.length < needed.length) return `Only ${spare.join(' or ')} may fail.`
   return `Any one ${machine} may fail${needed.length > 0 ? `, except ${needed.join(', ')}` : ''}.`

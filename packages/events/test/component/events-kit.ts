@@ -7,6 +7,7 @@ import {
 } from '@mycelium/component'
 import type { ServiceReport } from '@mycelium/component/core'
 import { createTestNetwork, type TestNode, type TestNodeType } from '@mycelium/component/testing'
+import { advise } from '@mycelium/interface/errors'
 import { managementComponents } from '@mycelium/management/component'
 import { createVirtualClock } from '@mycelium/simulator'
 import { VirtualTime } from '@mycelium/test-support/virtual-time'
@@ -41,8 +42,11 @@ function createService(service: Service): Component {
       handlers: {},
       survey: async () => {
         if (service.failure) throw new Error(service.failure)
-        const message = service.state === 'running' ? 'it runs' : 'it has crashed. To do: start it'
-        return [{ kind: 'project', name: 'photos', state: service.state, message, details: '' }]
+        const said =
+          service.state === 'running'
+            ? { message: 'it runs' }
+            : advise('it has crashed', 'start it')
+        return [{ kind: 'project', name: 'photos', state: service.state, ...said, details: '' }]
       },
       findings: () =>
         service.canBeUpdated ? [FINDINGS['update-available']({ project: 'photos' })] : [],

@@ -120,18 +120,21 @@ it('advises a revocation only where a majority can carry it out', () => {
   })
 })
 
-it("takes the remedy from a service's message, or else names the command that tells more", () => {
-  const fixOf = (message: string) => overviewOf(factsOf(THREE, web('down', message))).findings[0]
-  expect(fixOf('it is lost. To do: wait')).toMatchObject({
+it("takes the remedy from a service's report, or else names the command that tells more", () => {
+  const fixOf = (message: string, remedy?: string) =>
+    overviewOf(factsOf(THREE, { ...web('down', message), remedy })).findings[0]
+  expect(fixOf('it is lost. To do: wait', 'wait')).toMatchObject({
     message: 'The VM web is down: it is lost.',
     fix: 'wait',
   })
-  expect(fixOf('it is lost')?.fix).toBe('see mycelium vm show web')
+  expect(fixOf('it is lost. To do: wait')?.fix).toBe('see mycelium vm show web')
 })
 
 it('warns of a risk to a service that runs', () => {
   const risk = 'its disk is 80 % full. To do: enlarge it'
-  expect(overviewOf(factsOf(THREE, { ...web('running'), risk }))).toMatchObject({
+  expect(
+    overviewOf(factsOf(THREE, { ...web('running'), risk, remedies: { risk: 'enlarge it' } })),
+  ).toMatchObject({
     level: 'warning',
     findings: [{ message: 'The VM web is at risk: its disk is 80 % full.', fix: 'enlarge it' }],
   })

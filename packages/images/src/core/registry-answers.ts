@@ -1,4 +1,5 @@
 /** Parses the challenges, tokens and errors that registries and their token services return. */
+import { quoteForeign } from '@mycelium/interface/errors'
 import { quoted } from './refusal.ts'
 
 export type Challenge =
@@ -33,7 +34,7 @@ export function readToken(body: Uint8Array): string | undefined {
 /** Formats an HTTP status with the registry's error message. */
 export function describeFailure(status: number, body: Uint8Array): string {
   const message = fieldsOf(body)?.errors?.[0]?.message
-  return `HTTP ${status}${typeof message === 'string' ? `, ${quoted(message)}` : ''}`
+  return `HTTP ${status}${typeof message === 'string' ? `, ${quoteForeign(quoted(message))}` : ''}`
 }
 
 interface Fields {

@@ -2,7 +2,7 @@
  * The controller of `EndophyteVM`, which creates a VM through the network's VM manager, not a pod.
  */
 import { codeOf, type NodeContext, type OptionsOf, type ResultOf } from '@mycelium/component'
-import { messageOf } from '@mycelium/interface/errors'
+import { messageOf, toDo } from '@mycelium/interface/errors'
 import type { VM_COMMANDS } from '@mycelium/vms'
 import { type CallVms, planDeployment, replaceVm, reviewManifest } from '@mycelium/vms/cli'
 import { GROUP } from '../constants.ts'
@@ -95,7 +95,7 @@ class Endophyte {
       await replaceVm(call, vm, review)
       return verdict('Progressing', `the VM ${name} was changed`)
     }
-    const kept = differences ? [`${name} has ${differences}. To do: annotate ${REPLACE}=true`] : []
+    const kept = differences ? [toDo(`${name} has ${differences}`, `annotate ${REPLACE}=true`)] : []
     if (changes.some(({ isConflict }) => isConflict)) return verdict('Refused', ...kept)
     const where = vm.address === undefined ? '' : ` at ${vm.address}`
     const reason = vm.state === 'running' ? 'Available' : 'Progressing'

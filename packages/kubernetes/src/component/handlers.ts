@@ -72,7 +72,7 @@ class KubernetesCommands {
 
   async #admit(node: string, signal: AbortSignal): Promise<void> {
     if (!this.#isFullNode())
-      throw new ConflictError(`only a full node can admit agents. To do: ${NEEDS_FULL_NODE}`)
+      throw new ConflictError('only a full node can admit agents', { remedy: NEEDS_FULL_NODE })
     await this.#local.peers.admit(node, signal)
   }
 
@@ -81,7 +81,7 @@ class KubernetesCommands {
     const { membership, kubernetesStore } = this.#context
     const { node } = membership
     if (isErasing && !this.#isFullNode())
-      throw new ConflictError(`only a full node can erase the cluster. To do: ${NEEDS_FULL_NODE}`)
+      throw new ConflictError('only a full node can erase the cluster', { remedy: NEEDS_FULL_NODE })
     const roster = await this.#local.roster.read({ signal })
     const refusal = roster && refusalToLeave(roster, node, isErasing)
     if (refusal !== undefined) throw new ConflictError(refusal)

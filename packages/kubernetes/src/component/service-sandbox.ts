@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { isRemote, NotReadyError, type Paths, socketIn } from '@mycelium/component'
 import type { CommandContext } from '@mycelium/component/cli'
-import { messageOf } from '@mycelium/interface/errors'
+import { messageOf, toDo } from '@mycelium/interface/errors'
 import { SANDBOX_REFUSAL } from './commands.ts'
 
 export interface SandboxDeps extends Pick<CommandContext, 'signal' | 'note' | 'program'> {
@@ -59,7 +59,7 @@ async function runOwn(args: readonly string[], deps: SandboxDeps): Promise<strin
   } catch (cause) {
     deps.signal.throwIfAborted()
     const [, why] = /^mycelium: (.*)$/m.exec((cause as { stderr?: string }).stderr ?? '') ?? []
-    const failure = why ?? 'it failed. To do: see mycelium status'
+    const failure = why ?? toDo('it failed', 'see mycelium status')
     throw new NotReadyError(`mycelium ${args.join(' ')}: ${failure}`, { cause })
   }
 }

@@ -1,4 +1,5 @@
 /** The LAN plan: which VM has which virtual IP and ports. */
+import { toDo } from '@mycelium/interface/errors'
 import { formatIpv4, parseIpv4 } from '@mycelium/interface/ipv4'
 import { parseIpv4Interface } from './ipv4.ts'
 import { eachPort, isLocal, type Port, type Ports } from './ports.ts'
@@ -228,14 +229,16 @@ function chooseAddress(
   const isLeased = slot === undefined || conflicts.has(slot) ? isDhcp : present?.isLeased
   if (isLeased && named === undefined) return 'dhcp'
   if (plan.usesOwnAddresses)
-    return { problem: `the gateways use their own addresses. To do: leave out ${named}` }
+    return { problem: toDo('the gateways use their own addresses', `leave out ${named}`) }
   if (range) return chooseInRange({ range, publications }, wish, conflicts, lastResort)
   const example = 'mycelium lan range 192.168.1.240-249'
   return {
     problem: isDhcp
-      ? `the DHCP server chooses addresses. To do: leave out ${named}, or reserve it: ${example}`
-      : 'no addresses are reserved. To do: mycelium lan range dhcp, or choose some outside the ' +
-        `DHCP range, as in ${example}`,
+      ? toDo('the DHCP server chooses addresses', `leave out ${named}, or reserve it: ${example}`)
+      : toDo(
+          'no addresses are reserved',
+          'mycelium lan range dhcp, or choose some outside the ' + `DHCP range, as in ${example}`,
+        ),
   }
 }
 

@@ -1,4 +1,5 @@
 /** What `lan range` does to the plan. */
+import { toDo } from '@mycelium/interface/errors'
 import {
   addressesOf,
   type AddressRange,
@@ -37,7 +38,7 @@ export function withRange(plan: LanPlan, range: Pool | undefined): LanPlan | Ref
     vm === NAME_ROUTER
       ? 'keep that address, or remove the domain and all HTTPS names'
       : `mycelium lan unpublish ${vm}`
-  return { problem: `${vm} has ${address}. To do: ${remedy}`, isTaken: true }
+  return { problem: toDo(`${vm} has ${address}`, remedy), isTaken: true }
 }
 
 function onOwnAddresses(plan: LanPlan): LanPlan | Refusal {

@@ -1,6 +1,7 @@
 /** The network's approval of a release or a component, under the policy `upgrades`. */
 import type { ApprovalSubject, NodeContext } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
+import { advise, type Advised } from '@mycelium/interface/errors'
 
 /**
  * Returns why the network does not approve an archive, with the remedy, or `undefined` if it does.
@@ -9,20 +10,20 @@ import type { AbortOptions } from '@mycelium/interface'
 export function missingApproval(
   { trust }: Pick<NodeContext, 'trust'>,
   subject: ApprovalSubject,
-): string | undefined {
+): Advised | undefined {
   const approval = trust.approvalOf?.(subject) ?? 'unknown'
   if (approval === 'approved' || approval === 'unneeded') return undefined
   if (approval === 'unknown') {
-    return (
-      "this node has not caught up with the network's decisions. " +
-      'To do: try again in a moment, or see mycelium decisions'
+    return advise(
+      "this node has not caught up with the network's decisions",
+      'try again in a moment, or see mycelium decisions',
     )
   }
   const { kind, name, id } = subject
   const what = kind === 'release' ? 'upgrade' : `component ${name}`
-  return (
-    `the policy upgrades is quorum, and no decision approves this ${kind}. ` +
-    `To do: on a quorum of full nodes, run mycelium propose ${what} ${id}`
+  return advise(
+    `the policy upgrades is quorum, and no decision approves this ${kind}`,
+    `on a quorum of full nodes, run mycelium propose ${what} ${id}`,
   )
 }
 

@@ -33,7 +33,7 @@ export interface MachineState {
 }
 
 /** What the manager has just found. `machine` is absent if that is unreachable. */
-export type Finding =
+export type DrainFinding =
   | { readonly type: 'revoked' }
   | { readonly type: 'failed'; readonly why: string }
   | {
@@ -97,7 +97,7 @@ export function beginResume(record: TurnRecord, drain: Drain): TurnRecord | unde
 export function stepDrain(
   record: TurnRecord,
   drain: Drain,
-  finding: Finding,
+  finding: DrainFinding,
   failure?: string,
 ): Step {
   const waitFor = (waits: readonly string[]): Step => ({
@@ -125,7 +125,7 @@ export function stepDrain(
 function stepOut(
   record: TurnRecord,
   drain: Drain,
-  { machine, verdict }: Extract<Finding, { type: 'leaving' }>,
+  { machine, verdict }: Extract<DrainFinding, { type: 'leaving' }>,
   failures: readonly string[],
 ): Step {
   const { node, purpose, before, accepted } = drain
@@ -167,7 +167,7 @@ function stepOut(
 export function stepReboot(
   record: TurnRecord,
   reboot: Reboot,
-  finding: Exclude<Finding, { type: 'returning' }>,
+  finding: Exclude<DrainFinding, { type: 'returning' }>,
   absent: readonly string[],
 ): TurnRecord {
   const { node, bootId, accepted } = reboot

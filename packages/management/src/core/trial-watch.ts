@@ -1,4 +1,5 @@
 /** Judges the try of a component on one node, from that node's reports. */
+import { toDo } from '@mycelium/interface/errors'
 
 /** How long a node may give no answer, or know nothing of the try. */
 export const SILENCE_MS_MAX = 30_000
@@ -35,8 +36,8 @@ export class TrialWatch {
       now >= endMs ? { failure } : 'waiting'
     if (report === undefined || (report.state === 'none' && this.mayBegin)) {
       const why = this.mayBegin
-        ? 'nothing answers. To do: upgrade that node if it runs an earlier release'
-        : 'the daemon has stopped answering. To do: read its log'
+        ? toDo('nothing answers', 'upgrade that node if it runs an earlier release')
+        : toDo('the daemon has stopped answering', 'read its log')
       return failsAfter(this.#heardAt + SILENCE_MS_MAX, why)
     }
     this.mayBegin = false

@@ -1,5 +1,6 @@
 /** The record of the network's release, and the changes that users and managers make to it. */
 import { compareVersions } from '@mycelium/component/core'
+import { toDo } from '@mycelium/interface/errors'
 import { type Roll, NO_ROLL, withNextTarget } from './roll.ts'
 import { UPGRADE_DEFAULTS } from './upgrade-defaults.ts'
 
@@ -60,8 +61,10 @@ export function withRelease(now: Upgrade, release: UpgradeRelease): UpgradeChang
   // An upgrade that has not reached all machines is replaced, and is nothing to return to.
   const kept = !isRolledOut(now) && now.former ? now.former.release : now.release
   if (kept && compareVersions(version, kept.version) <= 0) {
-    const hint = now.former && isRolledOut(now) ? '. To do: see mycelium upgrade undo' : ''
-    return { refusal: `${version} is not newer than ${kept.version}, which the network has${hint}` }
+    const hint = now.former && isRolledOut(now) ? 'see mycelium upgrade undo' : undefined
+    return {
+      refusal: toDo(`${version} is not newer than ${kept.version}, which the network has`, hint),
+    }
   }
   const floor = kept?.version ?? now.floor
   return resumed({ ...now, release, former: { release: kept }, floor, skipped: [] })
@@ -81,7 +84,7 @@ export function resumed(now: Upgrade): Upgrade {
 export function withRenewal(now: Upgrade, accepted: readonly string[]): UpgradeChange {
   const { roll, renewalCount = 0 } = now
   if (!isRolledOut(now) || roll.step || roll.stop)
-    return { refusal: 'an upgrade is under way. To do: see mycelium upgrade status' }
+    return { refusal: toDo('an upgrade is under way', 'see mycelium upgrade status') }
   return {
     ...now,
     accepted: [...new Set([...now.accepted.filter((loss) => loss !== 'standby'), ...accepted])],
@@ -115,7 +118,7 @@ export function finished(now: Upgrade): UpgradeChange {
   if (now.former === undefined) return { refusal: 'there is no upgrade to finish' }
   if (!isRolledOut(now))
     return {
-      refusal: 'the upgrade has not reached all machines. To do: see mycelium upgrade status',
+      refusal: toDo('the upgrade has not reached all machines', 'see mycelium upgrade status'),
     }
   return { ...now, former: undefined, floor: now.release?.version }
 }

@@ -21,14 +21,14 @@ export async function checkSlot(own: OwnProgram, paths: Paths, release: Release)
   const prebuilds = `prebuilds/linux-${process.arch}/`
   const native = files.find(({ path, isExecutable }) => isExecutable && path.startsWith(prebuilds))
   if (native === undefined) {
-    throw new ConflictError(
-      `it has no native code for ${process.arch}. To do: pack it from a build with ${prebuilds}`,
-    )
+    throw new ConflictError(`it has no native code for ${process.arch}`, {
+      remedy: `pack it from a build with ${prebuilds}`,
+    })
   }
   // access(2) refuses on a file system that is mounted with noexec.
   await access(join(folder, native.path), constants.X_OK).catch((cause: unknown) => {
     const fix = 'mount the data directory without noexec'
-    throw new ConflictError(`programs cannot run from ${folder}. To do: ${fix}`, { cause })
+    throw new ConflictError(`programs cannot run from ${folder}`, { cause, remedy: fix })
   })
   const { installed } = own.launch
   const { node, script } = programIn(folder, installed)

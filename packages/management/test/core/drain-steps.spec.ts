@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { expect, it } from 'vitest'
 import {
   beginDrain,
-  type Finding,
+  type DrainFinding,
   nextReboot,
   stepDrain,
   stepReboot,
@@ -21,8 +21,8 @@ const found = (verdict: object = {}, machine: object = {}) =>
     type: 'leaving',
     machine: { ...MACHINE, ...machine },
     verdict: { losses: [], waits: [], moving: [], ...verdict },
-  }) satisfies Finding
-const step = (record: TurnRecord, finding: Finding, failure?: string) => {
+  }) satisfies DrainFinding
+const step = (record: TurnRecord, finding: DrainFinding, failure?: string) => {
   const { record: next, action } = stepDrain(record, record.drains[0]!, finding, failure)
   return { ...next.drains[0], action, turn: next.turn }
 }

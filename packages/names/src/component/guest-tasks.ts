@@ -1,5 +1,5 @@
 import type { Finding, RunningComponent } from '@mycelium/component'
-import { messageOf } from '@mycelium/interface/errors'
+import { advisedOf } from '@mycelium/interface/errors'
 import { TASK_API, type TaskCaller, type TasksOfNode } from '@mycelium/tasks/component'
 import type { GatewayOfNode } from '@mycelium/vms'
 import { FINDINGS } from './findings.ts'
@@ -36,7 +36,7 @@ export function createGuestTasks(deps: GatewayOfNode & TasksOfNode): RunningComp
     start: () => {
       forget = deps.vms.own.whenOpen((gateway) => {
         opened = open(gateway).catch((error: unknown) => {
-          findings = [FINDINGS['tasks-gateway']({ why: messageOf(error) })]
+          findings = [FINDINGS['tasks-gateway']({ why: advisedOf(error) })]
         })
       })
     },

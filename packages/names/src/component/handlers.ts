@@ -69,7 +69,7 @@ export async function remove(
       throw new UsageError(`the namespace ${namespace} has no private network ${name}`)
     if (network.members.length === 0) return now.filter((one) => one !== network)
     const members = network.members.map(({ project }) => project).join(', ')
-    throw new ConflictError(`${name} is used by ${members}. To do: first deploy without it`)
+    throw new ConflictError(`${name} is used by ${members}`, { remedy: 'first deploy without it' })
   }
   await context.store.change(namespace, removed, options)
   return { name }

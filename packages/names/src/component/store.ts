@@ -56,8 +56,8 @@ export class NetworkStore extends NamedStore<NetworksRecord> {
       const networks = change(now?.networks ?? [])
       if (Buffer.byteLength(JSON.stringify(networks)) > RECORD_BYTES_MAX) {
         throw new ConflictError(
-          `the networks of a namespace hold at most ${RECORD_BYTES_MAX} bytes of names. ` +
-            'To do: take services or aliases off them',
+          `the networks of a namespace hold at most ${RECORD_BYTES_MAX} bytes of names`,
+          { remedy: 'take services or aliases off them' },
         )
       }
       return networks.length === 0 ? undefined : { ...now, version: 1, namespace, networks }

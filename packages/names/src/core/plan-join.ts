@@ -1,4 +1,5 @@
 /** Gives a project its addresses in private networks, and finds the names that would clash. */
+import { advise, type Advised } from '@mycelium/interface/errors'
 import { POOL_SIZE } from '../constants.ts'
 import {
   type Attachment,
@@ -22,6 +23,8 @@ export interface JoinPlan {
   readonly attachments: readonly Attachment[]
   /** Why the project cannot join. Each names its remedy. */
   readonly refusals: readonly string[]
+  /** The same with their remedies as fields. */
+  readonly advisedRefusals?: readonly Advised[]
 }
 
 /** Services count up from 2, since the engine reserves 1 for a router. Pools count down. */
@@ -34,17 +37,18 @@ export function planJoin(
   project: Project,
   requests: readonly JoinRequest[],
 ): JoinPlan {
-  const found = requests.flatMap((request): (Attachment | string)[] => {
+  const found = requests.flatMap((request): (Attachment | Advised)[] => {
     const { name, isOptional } = request
     const network = networks.find((one) => one.name === name)
-    const missing = `there is no private network ${name}. To do: mycelium network create ${name}`
+    const missing = advise(`there is no private network ${name}`, `mycelium network create ${name}`)
     if (network === undefined) return isOptional ? [] : [missing]
-    const full = `the network ${name} has too few free addresses. To do: create another`
+    const full = advise(`the network ${name} has too few free addresses`, 'create another')
     return [allocate(network, project, request) ?? full]
   })
-  const attachments = found.filter((one) => typeof one !== 'string')
+  const attachments = found.filter((one): one is Attachment => !('message' in one))
   const clashes = clashesOf(withAttachments(networks, project, attachments), project)
-  return { attachments, refusals: [...found.filter((one) => typeof one === 'string'), ...clashes] }
+  const advisedRefusals = [...found.filter((one) => 'message' in one), ...clashes]
+  return { attachments, refusals: advisedRefusals.map(({ message }) => message), advisedRefusals }
 }
 
 function allocate(
@@ -71,7 +75,7 @@ function allocate(
  * Describes each name that would lead to two projects because of this one. A gateway knows only
  * which guest asks, so a name must be unique across all networks of each member.
  */
-function clashesOf(networks: readonly PrivateNetwork[], { project }: Project): string[] {
+function clashesOf(networks: readonly PrivateNetwork[], { project }: Project): Advised[] {
   const viewers = new Set(networks.flatMap(({ members }) => members.map((one) => one.project)))
   const lines = [...viewers].flatMap((viewer) =>
     [...Map.groupBy(namesSeenBy(networks, viewer), ({ name }) => name)].flatMap(([name, all]) => {
@@ -79,13 +83,11 @@ function clashesOf(networks: readonly PrivateNetwork[], { project }: Project): s
       const other = one && all.find((entry) => entry.project !== one.project)
       if (!one || !other) return []
       const both = [one, other].map((entry) => `${entry.project} on the network ${entry.network}`)
-      return (
-        `the name ${name} would lead both to ${both.sort().join(' and to ')}. ` +
-        'To do: rename one of the services, or take it off that network'
-      )
+      return `the name ${name} would lead both to ${both.sort().join(' and to ')}`
     }),
   )
-  return [...new Set(lines)]
+  const remedy = 'rename one of the services, or take it off that network'
+  return [...new Set(lines)].map((line) => advise(line, remedy))
 }
 
 /** Returns what a project has during a deploy, when its earlier services may still run. */

@@ -68,7 +68,7 @@ export async function readNodeDefaults({ dataFolder }: Paths): Promise<readonly 
   try {
     return [{ name: path, values: JSON.parse(text) }]
   } catch (cause) {
-    throw new UsageError(`${path} is damaged. To do: delete it`, { cause })
+    throw new UsageError(`${path} is damaged`, { cause, remedy: 'delete it' })
   }
 }
 
@@ -100,8 +100,8 @@ async function unlessMissing<T>(path: string, read: () => Promise<T>): Promise<T
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
     if (code === 'ENOENT') return undefined
-    const how =
-      code === 'ENOTDIR' ? '. To do: set --config-dir to the directory of config.yaml' : ''
-    throw new UsageError(`${path}: ${message}${how}`, { cause })
+    const remedy =
+      code === 'ENOTDIR' ? 'set --config-dir to the directory of config.yaml' : undefined
+    throw new UsageError(`${path}: ${message}`, { cause, remedy })
   }
 }

@@ -62,14 +62,13 @@ export function sharedSetting(
 ): { readonly key: string; readonly isPerNode: boolean } {
   const key = Object.keys(composition.shape).find((one) => folded(one) === folded(spelling))
   if (key === undefined) {
-    throw new UsageError(`there is no setting ${spelling}. To do: see mycelium config show`)
+    throw new UsageError(`there is no setting ${spelling}`, { remedy: 'see mycelium config show' })
   }
   const sharing = sharingOf(composition, key)
   if (typeof sharing === 'string') return { key, isPerNode: sharing === 'node' }
-  throw new UsageError(
-    `${key} stays local, because ${sharing.localBecause}. ` +
-      'To do: set it in config.yaml on each machine',
-  )
+  throw new UsageError(`${key} stays local, because ${sharing.localBecause}`, {
+    remedy: 'set it in config.yaml on each machine',
+  })
 }
 
 /** Returns whether the network may set a key. */

@@ -1,5 +1,6 @@
 /** Formats log events as sentences for a terminal. */
 import type { EventWords } from '@mycelium/component/core'
+import { toDo } from '@mycelium/interface/errors'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -22,7 +23,7 @@ export function eventSentence(
   const details = texts.filter(([name]) => name !== 'fix').map((field) => field.join(' '))
   const what = [event, ...(details.length > 0 ? [details.join(', ')] : [])].join(': ')
   return typeof fields['fix'] === 'string' && fields['fix'] !== ''
-    ? `${what}. To do: ${fields['fix']}`
+    ? toDo(what, fields['fix'])
     : what
 }
 

@@ -10,8 +10,11 @@ export interface TypedCommand extends NamedCommand {
 
 /** The package name of this project's checkout, where the command is an npm script. */
 const WORKSPACE = 'mycelium-workspace'
-/** Matches a suggested command, with the `sudo` that it may have already. */
-const COMMAND = /(?<![\w./@:-])(sudo |)mycelium((?: [a-z]+)+| --help)/g
+/**
+ * Matches a suggested command, with the `sudo` that it may have already. It also matches the text
+ * of `quoteForeign`, which may have been cut short, so that no command is found inside that.
+ */
+const COMMAND = /“[^”]*|(?<![\w./@:-])(sudo |)mycelium((?: [a-z]+)+| --help)/g
 
 /** Returns the command that invokes this program, based on the variables of npm and sudo. */
 export function calledAs(environment: Readonly<Record<string, string | undefined>>): string {
@@ -49,7 +52,8 @@ export function typedForm(
     readonly dataDir?: string | undefined
   },
 ): string {
-  return text.replaceAll(COMMAND, (all, sudo: string, words: string) => {
+  return text.replaceAll(COMMAND, (all, sudo: string, words?: string) => {
+    if (words === undefined) return all
     let command = program
     for (const word of words.trim().split(' ')) {
       const below = command.commands.find((one) => isNamed(one, word))

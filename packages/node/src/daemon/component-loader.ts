@@ -3,14 +3,15 @@ import { join } from 'node:path'
 import {
   type Component,
   type ComponentOutline,
+  explainError,
   type LoadedComponent,
   type Paths,
   UsageError,
-  withRemedy,
 } from '@mycelium/component'
 import { declaredCommands } from '@mycelium/component/cli'
 import type { ComponentHost, ComponentSlot } from '@mycelium/component/host'
 import type { AbortOptions, Clock } from '@mycelium/interface'
+import { type Advised, prefixed } from '@mycelium/interface/errors'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import { Command } from 'commander'
 import { Composition } from '../composition.ts'
@@ -61,7 +62,10 @@ export async function loadComponent(
         return uncaught
       },
       get failedCheck() {
-        return failedCheckOf(slot)
+        return failedCheckOf(slot)?.message
+      },
+      get remedy() {
+        return failedCheckOf(slot)?.remedy
       },
       [Symbol.asyncDispose]: () => ends.disposeAsync(),
     }
@@ -100,10 +104,10 @@ async function configOf({ name, settings }: Component, paths: Paths): Promise<No
   return effective.config
 }
 
-function failedCheckOf({ running, faults }: ComponentSlot): string | undefined {
+function failedCheckOf({ running, faults }: ComponentSlot): Advised | undefined {
   try {
-    return [...(running?.checks?.() ?? []), ...faults.values()].find(({ ok }) => !ok)?.message
+    return [...(running?.checks?.() ?? []), ...faults.values()].find(({ ok }) => !ok)
   } catch (error) {
-    return `checks: ${withRemedy(error)}`
+    return prefixed('checks: ', explainError(error))
   }
 }

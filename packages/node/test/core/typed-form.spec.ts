@@ -35,6 +35,8 @@ describe('commands in a text', () => {
     ['To do: mycelium up', 'To do: npm run mycelium -- up'],
     ['mycelium --help lists them', 'npm run mycelium -- --help lists them'],
     ['mycelium vm stop a, then mycelium vm start a', /^npm .* vm stop a, then npm .* vm start a$/],
+    ['“mycelium up”, or mycelium up', '“mycelium up”, or npm run mycelium -- up'],
+    ['“cut short: mycelium up', '“cut short: mycelium up'],
     ['members of mycelium are here', 'members of mycelium are here'],
     ['/run/mycelium/mycelium.sock is up', '/run/mycelium/mycelium.sock is up'],
   ])('%j', (text, form) => {

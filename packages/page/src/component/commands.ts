@@ -13,6 +13,7 @@ const view = z.lazy(() =>
     sharedUrls: z.array(z.string()),
     /** Why there are none, or why they do not work. */
     sharedLack: z.string().optional(),
+    sharedRemedy: z.string().optional(),
     /** The URLs of the reachable full nodes, beginning with this one. */
     machines: z.array(z.object({ node: nodeId, urls: z.array(z.string()) })),
     /** The SHA-256 fingerprint of the network's CA. */

@@ -84,7 +84,7 @@ function viewOf(deps: Deps, isOn: boolean): PageView {
   const names = Object.fromEntries(deps.shownNames?.() ?? namesOfNodes(deps.members()))
   const common = { isOn, network, node: membership.node, names }
   if (!isOn) return { ...common, sharedUrls: [], machines: [] }
-  const { address, name, lack } = deps.networkAddress.current()
+  const { address, name, lack, remedy } = deps.networkAddress.current()
   const { certificate } = deps.access.authority
   // Any member can make an offer, so only those of full nodes count.
   const others = directory
@@ -97,6 +97,7 @@ function viewOf(deps: Deps, isOn: boolean): PageView {
     ...common,
     sharedUrls: address === undefined ? [] : [`https://${address}`, `https://${name}`],
     sharedLack: lack,
+    sharedRemedy: remedy,
     machines: machines.filter(({ urls }) => urls.length > 0),
     fingerprint: certificate && new X509Certificate(certificate).fingerprint256,
   }

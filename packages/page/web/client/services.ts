@@ -13,6 +13,7 @@ export interface Service {
   readonly state: string
   readonly node?: string | undefined
   readonly message: string
+  readonly remedy?: string | undefined
   readonly urls: readonly string[]
   /** True while only the overview has reported it, so that its details are still missing. */
   readonly isLoading?: boolean
@@ -51,7 +52,7 @@ export function useServices(): Query<Service[]> {
   const own: Service[] = [
     ...(projects.data?.projects ?? []).map((project) => {
       const { namespace = 'default', vm } = project
-      return { ...project, kind: 'project', node: vm?.node, namespace, project }
+      return { ...project, kind: 'project', node: vm?.node, remedy: vm?.remedy, namespace, project }
     }),
     ...(vms.data?.vms ?? []).flatMap((vm) => {
       const urls = lan.data?.vms.find((one) => one.vm === vm.name)?.urls ?? []

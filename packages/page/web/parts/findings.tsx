@@ -1,5 +1,5 @@
 /** What to do, each with the button that does it or the screen that explains it. */
-import { splitRemedy } from '@mycelium/component/core'
+import { toDo, withoutRemedy } from '@mycelium/interface/errors'
 import type { VNode } from 'preact'
 import { ActionButton } from '../actions/action.tsx'
 import { ADD_MACHINE, backUp, REBALANCE, resume, SET_RANGE } from '../actions/network.tsx'
@@ -18,13 +18,13 @@ const REMEDIES = [
 ] as const
 
 export function Findings(overview: Overview): VNode {
-  const { sharedUrls, sharedLack = '' } = useNetwork().page
+  const { sharedUrls, sharedLack = '', sharedRemedy: remedy } = useNetwork().page
   const findings = [...overview.findings]
   // Without a majority, the node may not know the addresses that are reserved.
   if (overview.isComplete && sharedUrls.length === 0 && overview.machines.length > 1) {
-    const [cause, fix = ''] = splitRemedy(sharedLack)
+    const cause = withoutRemedy({ message: sharedLack, remedy })
     const message = `This page has no address that outlives a machine: ${cause}.`
-    findings.push({ key: 'shared-address', severity: 'advice', message, fix })
+    findings.push({ key: 'shared-address', severity: 'advice', message, fix: remedy ?? '' })
   }
   if (findings.length === 0) return <p class="muted">There is nothing to do.</p>
   return (
@@ -34,7 +34,7 @@ export function Findings(overview: Overview): VNode {
           <p>
             <Badge state={finding.severity} /> {finding.message}
           </p>
-          <p class="muted">To do: {finding.fix}</p>
+          <p class="muted">{toDo('', finding.fix)}</p>
           <Remedy finding={finding} overview={overview} />
         </li>
       ))}

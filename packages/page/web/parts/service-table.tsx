@@ -1,4 +1,4 @@
-import { splitRemedy } from '@mycelium/component/core'
+import { withoutRemedy } from '@mycelium/interface/errors'
 import type { ComponentChildren, VNode } from 'preact'
 import { useNetwork } from '../client/network.ts'
 import { pathOf, type Service } from '../client/services.ts'
@@ -19,7 +19,7 @@ export function ServiceTable(props: {
     30_000,
   )
   const rows = props.services.map((service): Row => {
-    const { kind, name, state, node, message, urls, vm, isLoading } = service
+    const { kind, name, state, node, urls, vm, isLoading } = service
     const isAtRisk = state === 'running' && vm !== undefined && !vm.isProtected
     return [
       pathOf(service),
@@ -29,7 +29,7 @@ export function ServiceTable(props: {
       <Badge state={state} />,
       node && <MachineLink node={node} />,
       <div>
-        <div class={isAtRisk ? 'warn toned' : ''}>{sentence(splitRemedy(message)[0])}</div>
+        <div class={isAtRisk ? 'warn toned' : ''}>{sentence(withoutRemedy(service))}</div>
         <small>{!isAtRisk && vm && data && takeoverText(vm, data.events)}</small>
       </div>,
       isLoading ? <Loading /> : urls.length > 0 && <Urls urls={urls.slice(0, 2)} />,

@@ -165,9 +165,9 @@ async function checkNetwork(
   const { processes } = await clientOf(PROCESS_COMMANDS)('process.list', {}, init)
   const names = processes.map((one) => one.name)
   if (names.includes(name)) {
-    throw new ProcessConflictError(
-      `there is already a process ${name}. To do: give another --name, or kill it`,
-    )
+    throw new ProcessConflictError(`there is already a process ${name}`, {
+      remedy: 'give another --name, or kill it',
+    })
   }
   const { pipeTo } = options
   if (pipeTo !== undefined && !names.includes(pipeTo)) throw new ProcessNotFoundError(pipeTo)

@@ -2,19 +2,20 @@
 import type {
   Departure,
   Duty,
-  Finding as NodeFinding,
+  Finding,
   ServiceReport,
   ServiceState,
   Shortfall,
 } from '@mycelium/component'
 import { formatTarget } from '@mycelium/endpoints/component'
 import type { NodeId } from '@mycelium/interface'
+import { toDo } from '@mycelium/interface/errors'
 import { DISTRUST_MS, QUORUM, REPLICA_COUNT } from '../constants.ts'
 import type { ProcessDefinition } from '../core/definition.ts'
 import type { ProcessReport } from '../core/process-report.ts'
 import type { ProcessView } from './commands.ts'
 import { FINDINGS } from './findings.ts'
-import type { Finding } from './store.ts'
+import type { Miscomputation } from './store.ts'
 
 export function viewOf(report: ProcessReport, all: readonly ProcessDefinition[]): ProcessView {
   const { definition, state, statuses, exit, outvoted } = report
@@ -55,16 +56,16 @@ function summaryOf(report: ProcessReport): string {
   if (state === 'running') return 'any one of its nodes may fail or miscompute'
   if (definition.replicas.length === 0) return 'it has no nodes yet'
   const summary = problems.join('; ') || 'a replica is being replaced'
-  return state === 'down' ? summary + remedyFor(report) : summary
+  return state === 'down' ? toDo(summary, remedyFor(report)) : summary
 }
 
-function remedyFor({ definition: { name }, statuses }: ProcessReport): string {
+function remedyFor({ definition: { name }, statuses }: ProcessReport): string | undefined {
   const causes = new Set([...statuses.values()].map(({ cause }) => cause))
   if (causes.has('cpu-time')) {
-    return `. To do: raise the limit with mycelium process change ${name} --cpu-seconds SECONDS`
+    return `raise the limit with mycelium process change ${name} --cpu-seconds SECONDS`
   }
-  if (!causes.has('no-module')) return ''
-  return `. To do: if its start was interrupted, run mycelium process kill ${name}, and start again`
+  if (!causes.has('no-module')) return undefined
+  return `if its start was interrupted, run mycelium process kill ${name}, and start again`
 }
 
 export function surveyOf(report: ProcessReport): ServiceReport {
@@ -75,11 +76,12 @@ export function surveyOf(report: ProcessReport): ServiceReport {
     name: report.definition.name,
     state: state === 'exited' ? exited : state,
     message: summaryOf(report),
+    ...(report.state === 'down' && { remedy: remedyFor(report) }),
     details: 'mycelium process list',
   }
 }
 
-export function warningOf({ node, process, atMs }: Finding): NodeFinding {
+export function warningOf({ node, process, atMs }: Miscomputation): Finding {
   const until = new Date(atMs + DISTRUST_MS).toISOString().slice(0, 16).replace('T', ' ')
   return FINDINGS['process-outvoted']({ node, process, until })
 }

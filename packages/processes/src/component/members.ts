@@ -7,7 +7,7 @@ import { DISTRUST_MS } from '../constants.ts'
 import type { Candidate } from '../core/placement.ts'
 import type { NodePolicy } from '../host-deps.ts'
 import type { Context } from './context.ts'
-import type { Finding } from './store.ts'
+import type { Miscomputation } from './store.ts'
 
 /** The service by which nodes say how many replicas they take. */
 const SERVICE = 'mycelium-processes'
@@ -15,7 +15,7 @@ const SERVICE = 'mycelium-processes'
 const MEMORY_SHARE = 0.5
 
 export interface PolicyDeps extends Context {
-  readonly findings: NamedStore<Finding>
+  readonly findings: NamedStore<Miscomputation>
   readonly replicasMax: number
   readonly signal: AbortSignal
 }

@@ -47,9 +47,9 @@ const definition = z.looseObject({
 
 const finding = z.looseObject({ version: z.literal(1), node, process: z.string(), atMs: z.int() })
 /** The latest time that a replica on a node was outvoted. It outlives the process. */
-export type Finding = z.output<typeof finding>
+export type Miscomputation = z.output<typeof finding>
 
-export function createFindingStore(context: Context): NamedStore<Finding> {
+export function createFindingStore(context: Context): NamedStore<Miscomputation> {
   return new NamedStore(context, OUTVOTED_PREFIX, finding)
 }
 

@@ -13,7 +13,7 @@ export function checkOf(status: PrimaryStatus): Check {
   // A node that an operator has removed uses other replicas, like a client.
   const isClient = phase === 'client' || phase === 'removed'
   const ok = isClient || (phase === 'member' && leader !== undefined)
-  return { name: 'primary', ok, message: error ? describeFailure(error) : message }
+  return { name: 'primary', ok, ...(error ? describeFailure(error) : { message }) }
 }
 
 /** Describes the shared state for the `primary` field of the node's status. */

@@ -75,10 +75,14 @@ async function stateOf(
   const own = await readOwnState(folder)
   if (!isUnused(own)) {
     throw new UsageError(
-      `the backup is of another network: ${head.network}, and this one is in use. To do: in an ` +
-        'empty data directory, mycelium identity restore FILE with the identity of one of its ' +
-        'full nodes, or mycelium init --name NAME if its keys and values are enough; ' +
-        'then kv restore there',
+      `the backup is of another network: ${head.network}, and this one is in use`,
+      {
+        remedy:
+          'in an ' +
+          'empty data directory, mycelium identity restore FILE with the identity of one of its ' +
+          'full nodes, or mycelium init --name NAME if its keys and values are enough; ' +
+          'then kv restore there',
+      },
     )
   }
   const { state: merged, ...counts } = importKeys({ own, backup: state })

@@ -102,7 +102,7 @@ export function createState(
       },
       failure: () => {
         const { error } = primary.status()
-        return error && describeFailure(error)
+        return error && describeFailure(error).message
       },
       handOff: async (options) => void (await primary.members(options)),
       announce: (description) => part.announce(description),

@@ -1,6 +1,6 @@
 /** The faults and warnings of this node's replica of the shared state. */
 import type { Finding } from '@mycelium/component'
-import { SHARED_FINDINGS, splitRemedy } from '@mycelium/component/core'
+import { SHARED_FINDINGS } from '@mycelium/component/core'
 import type { NodeId } from '@mycelium/interface'
 import type { PairLimit } from '../core/pair-standing.ts'
 import { describeLimit } from '../core/status-words.ts'
@@ -62,9 +62,9 @@ function witnessFaultOf({ pair }: PrimaryStatus, self: NodeId): Finding | undefi
   const { limit } = pair ?? {}
   const fix = limit?.node === self ? WITNESS_FIXES[limit.why] : undefined
   if (limit === undefined || fix === undefined) return undefined
-  const [error, remedy = fix] = splitRemedy(limit.error ?? '')
+  const { error = '' } = limit
   const words = describeLimit(limit, () => 'the node') + (error && ` (${error})`)
-  return FINDINGS['witness-lost']({ limit: words, fix: remedy })
+  return FINDINGS['witness-lost']({ limit: words, fix })
 }
 
 function blockageOf({ pair }: PrimaryStatus, self: NodeId): Finding | undefined {

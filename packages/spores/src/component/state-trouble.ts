@@ -1,13 +1,16 @@
 /** Explains why the shared state is unavailable, as far as this node knows. */
-import { withRemedy } from '@mycelium/component'
+import { explainError } from '@mycelium/component'
 import { diskRefusalOf } from '@mycelium/disk'
 import { KeyValueOutcomeUnknownError, KeyValueUnavailableError } from '@mycelium/interface'
+import { advise, type Advised, withoutRemedy } from '@mycelium/interface/errors'
 import type { PrimaryStatus } from '../primary-status.ts'
 import type { Primary } from '../primary.ts'
 import { remedyOfState } from './words.ts'
 
-const REVOKED =
-  'this node has been removed from the network. To do: stop its daemon, and ask a member'
+const REVOKED = advise(
+  'this node has been removed from the network',
+  'stop its daemon, and ask a member',
+)
 
 /**
  * Runs a request to the state. If it fails for lack of a quorum, the error says so and how to fix
@@ -28,25 +31,26 @@ export async function askState<Result>(
 }
 
 /** Describes why this node's replica has failed, and how to fix it. */
-export function describeFailure(error: Error): string {
-  return (
-    withRemedy(error, remedyOfState) + (diskRefusalOf(error) ? ', and start the node again' : '')
-  )
+export function describeFailure(error: Error): Advised {
+  const { message, remedy } = explainError(error, remedyOfState)
+  const then = diskRefusalOf(error) ? ', and start the node again' : ''
+  return { message: message + then, ...(remedy && { remedy: remedy + then }) }
 }
 
 type Standing = Pick<PrimaryStatus, 'phase' | 'leader' | 'message' | 'error' | 'pair'>
 
-function troubleOf({ phase, leader, message, error, pair }: Standing): string | undefined {
+function troubleOf({ phase, leader, message, error, pair }: Standing): Advised | undefined {
   if (error !== undefined) return describeFailure(error)
   if (pair?.blockedBy !== undefined || pair?.limit?.why === 'disk-stuck')
-    return `${message}. To do: make that disk work again`
+    return advise(message, 'make that disk work again')
   // A node that is no replica knows only that nothing responds.
   if (phase !== 'member' || leader !== undefined) return undefined
   if (pair?.limit?.unreachable !== undefined && pair.limit.why.startsWith('place-'))
-    return `${message}. To do: bring back the other machine or the witness`
-  return (
-    `${message}. To do: start the other voters (mycelium members), or, if most are ` +
-    'permanently lost and will stay off, stop this node and run mycelium kv restore --from-disk'
+    return advise(message, 'bring back the other machine or the witness')
+  return advise(
+    message,
+    'start the other voters (mycelium members), or, if most are ' +
+      'permanently lost and will stay off, stop this node and run mycelium kv restore --from-disk',
   )
 }
 
@@ -56,12 +60,13 @@ export function explained(error: unknown, standing: Standing): unknown {
   return why === undefined ? error : withReason(error, why)
 }
 
-function withReason(error: unknown, why: string): unknown {
+function withReason(error: unknown, why: Advised): unknown {
+  const [cause, options] = [withoutRemedy(why), { cause: error, remedy: why.remedy }]
   if (error instanceof KeyValueUnavailableError) {
-    return new KeyValueUnavailableError(why, { cause: error })
+    return new KeyValueUnavailableError(cause, options)
   }
   if (error instanceof KeyValueOutcomeUnknownError) {
-    return new KeyValueOutcomeUnknownError(why, { cause: error })
+    return new KeyValueOutcomeUnknownError(cause, options)
   }
   return error
 }

@@ -1,5 +1,6 @@
 /** Decides when the isolation key is rotated by schedule (ADR 156). */
 import type { UnixMs } from '@mycelium/interface'
+import { toDo } from '@mycelium/interface/errors'
 
 const DAY_MS = 86_400_000
 
@@ -19,7 +20,12 @@ export interface RotationFacts {
 export type RotationStep =
   | { readonly type: 'idle' | 'rotate' }
   /** The rotation is due and cannot be made. After a day it `isOverdue`, and needs the owner. */
-  | { readonly type: 'wait'; readonly why: string; readonly isOverdue: boolean }
+  | {
+      readonly type: 'wait'
+      readonly why: string
+      readonly remedy: string
+      readonly isOverdue: boolean
+    }
 
 /** A schedule must lock nobody out, so without a witness it waits until every member is there. */
 export function planRotation(facts: RotationFacts): RotationStep {
@@ -27,14 +33,20 @@ export function planRotation(facts: RotationFacts): RotationStep {
   const lateMs = now - rotatedAt - everyDays * DAY_MS
   if (lateMs < 0) return { type: 'idle' }
   if (needsQuorum) {
-    const why = 'only a decision may rotate it. To do: mycelium propose rotate isolation-key'
-    return { type: 'wait', why, isOverdue: true }
+    const remedy = 'mycelium propose rotate isolation-key'
+    return {
+      type: 'wait',
+      why: toDo('only a decision may rotate it', remedy),
+      remedy,
+      isOverdue: true,
+    }
   }
   const [first] = absent
   if (hasWitness || first === undefined) return { type: 'rotate' }
   const more = absent.length > 1 ? ` and ${absent.length - 1} more` : ''
-  const why =
-    `${first}${more} would miss the new key. To do: start or revoke the unreachable members, or ` +
+  const remedy =
+    'start or revoke the unreachable members, or ' +
     'let a witness keep the key for them: mycelium witness add URL'
-  return { type: 'wait', why, isOverdue: lateMs >= DAY_MS }
+  const why = toDo(`${first}${more} would miss the new key`, remedy)
+  return { type: 'wait', why, remedy, isOverdue: lateMs >= DAY_MS }
 }

@@ -52,7 +52,7 @@ export interface ServiceFinderDeps {
   readonly isRevoked?: ((node: NodeId) => boolean) | undefined
 }
 
-export interface Finding {
+export interface ServiceSearch {
   readonly instances: readonly FoundInstance[]
   /** The tiers that answered. */
   readonly tiers: readonly Tier[]
@@ -73,7 +73,7 @@ export class ServiceFinder {
    *
    * @throws {RangeError} if the name is invalid
    */
-  async find(service: string, { signal }: AbortOptions = {}): Promise<Finding> {
+  async find(service: string, { signal }: AbortOptions = {}): Promise<ServiceSearch> {
     checkServiceNames({ service })
     signal?.throwIfAborted()
     const { clock, logger, primary, latent, seed } = this.#deps

@@ -20,7 +20,7 @@ export interface RecordFolderDeps extends ThirdDeps {
 }
 
 /** The result of one access to the witness. */
-export interface Finding {
+export interface FolderReading {
   readonly newest?: StoredRecord
   readonly trouble?: Trouble
   /** True if the known record is gone, so the other machine may have taken the vote. */
@@ -29,7 +29,7 @@ export interface Finding {
   readonly stamp?: number
 }
 
-const LOST: Finding = { trouble: { why: 'place-lost' } }
+const LOST: FolderReading = { trouble: { why: 'place-lost' } }
 
 const TROUBLE_BY_CODE: Readonly<Record<string, Trouble['why']>> = {
   ERR_PLACE_FULL: 'place-full',
@@ -41,7 +41,7 @@ export class RecordFolder {
   readonly #deps: RecordFolderDeps
   readonly #pairing: Pairing
   #first: StoredRecord | undefined
-  #founding: Promise<Finding> | undefined
+  #founding: Promise<FolderReading> | undefined
 
   constructor(deps: RecordFolderDeps, pairing: Pairing) {
     this.#deps = deps
@@ -60,7 +60,7 @@ export class RecordFolder {
   }
 
   /** Checks that the known record still exists, and reads those that follow it. */
-  async look(known: StoredRecord | undefined): Promise<Finding> {
+  async look(known: StoredRecord | undefined): Promise<FolderReading> {
     return await this.#visit((place) => this.#look(place, known))
   }
 
@@ -68,7 +68,7 @@ export class RecordFolder {
    * Tests whether the witness accepts a write. It creates directories, so call it only after a
    * successful read.
    */
-  async probe(stamp: number): Promise<Finding> {
+  async probe(stamp: number): Promise<FolderReading> {
     const path = this.#probePath('self')
     return await this.#visit(async (place) => {
       await this.#call((options) => place.write(path, Buffer.from(String(stamp)), options))
@@ -76,7 +76,7 @@ export class RecordFolder {
     })
   }
 
-  async readProbe(): Promise<Finding> {
+  async readProbe(): Promise<FolderReading> {
     return await this.#visit(async (place) => {
       const bytes = await this.#call((options) => place.read(this.#probePath('other'), options))
       return { stamp: Number(new TextDecoder().decode(bytes)) || 0 }
@@ -90,7 +90,7 @@ export class RecordFolder {
   }
 
   /** Creates the record that follows `known`, or reads the one that is already there. */
-  async append(known: StoredRecord, wanted: VoteRecord): Promise<Finding> {
+  async append(known: StoredRecord, wanted: VoteRecord): Promise<FolderReading> {
     return await this.#visit(async (place) => {
       const first = (this.#first ??= await this.#read(place, 1))
       if (first === undefined) return { trouble: { why: 'place-empty' } }
@@ -109,7 +109,7 @@ export class RecordFolder {
    * other machine finds the vote held, whichever number it knows. The holder's own comes last,
    * because a read that finds it assumes that all is well.
    */
-  async repair(held: StoredRecord): Promise<Finding> {
+  async repair(held: StoredRecord): Promise<FolderReading> {
     return await this.#visit(async (place) => {
       const first = this.#first
       if (first === undefined) return LOST
@@ -143,7 +143,7 @@ export class RecordFolder {
     return last
   }
 
-  async #look(place: Place, known: StoredRecord | undefined): Promise<Finding> {
+  async #look(place: Place, known: StoredRecord | undefined): Promise<FolderReading> {
     const founded = await this.#founding
     const from = known?.number ?? 1
     const read = (number: number): Promise<StoredRecord | undefined> => this.#read(place, number)
@@ -192,7 +192,7 @@ export class RecordFolder {
     return result
   }
 
-  async #visit(work: (place: Place) => Promise<Finding>): Promise<Finding> {
+  async #visit(work: (place: Place) => Promise<FolderReading>): Promise<FolderReading> {
     const { place: id } = addressOf(this.#pairing.third)
     const named = this.#deps.places().find((one) => one.id === id)
     if (named === undefined) return { trouble: { why: 'unable' } }

@@ -15,7 +15,7 @@ import { type WitnessCall, SlowestCall } from '../core/slowest-call.ts'
 import { SporesRecordError } from '../errors.ts'
 import type { ThirdDeps } from '../witness-types.ts'
 import type { Marks } from './marks.ts'
-import { type Finding, RecordFolder } from './record-folder.ts'
+import { type FolderReading, RecordFolder } from './record-folder.ts'
 import { type Pairing, readVote, type RecordBytes, type StoredRecord } from './record-wire.ts'
 
 export interface SeatDeps extends ThirdDeps {
@@ -225,7 +225,7 @@ export class Seat {
     else logger.log('warn', 'the witness is failing', fields)
   }
 
-  async #find({ type }: Visit): Promise<Finding> {
+  async #find({ type }: Visit): Promise<FolderReading> {
     const [known, { wanted }] = [this.#newest, this.vote]
     if (known !== undefined && wanted !== undefined) return await this.#folder.append(known, wanted)
     const found = await this.#look(known)
@@ -240,7 +240,7 @@ export class Seat {
     return { ...found, ...probed }
   }
 
-  async #look(known: StoredRecord | undefined): Promise<Finding> {
+  async #look(known: StoredRecord | undefined): Promise<FolderReading> {
     const { expected } = this.probes
     if (expected === undefined || this.probes.isApart) return await this.#folder.look(known)
     const [read, found] = await Promise.all([this.#folder.readProbe(), this.#folder.look(known)])

@@ -49,9 +49,12 @@ it('a lost witness is reported by the machine that has lost it', () => {
   expect(faults({ pair: { mayDie: [], limit: { why: 'forming', node: SELF } } })).toEqual([])
 })
 
-it("the remedy in a witness's error becomes that of the fault", () => {
+it("the text of a witness's error is shown, and never becomes the remedy", () => {
   const limit = { why: 'place-away', node: SELF, error: 'refused. To do: allow it' } as const
   expect(faults({ pair: { mayDie: [], limit } })).toMatchObject([
-    { message: expect.stringMatching(/\(refused\)$/), fix: 'allow it' },
+    {
+      message: expect.stringContaining(limit.error),
+      fix: expect.stringMatching(/^make the witness/),
+    },
   ])
 })

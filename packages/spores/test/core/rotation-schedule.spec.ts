@@ -9,6 +9,7 @@ const DUE: RotationFacts = {
 const waits = (words: string, isOverdue: boolean) => ({
   type: 'wait',
   why: expect.stringContaining(words) as unknown,
+  remedy: expect.stringContaining('mycelium ') as unknown,
   isOverdue,
 })
 

@@ -1,4 +1,5 @@
 /** Decides which command of the node an SSH session stands for. */
+import { toDo } from '@mycelium/interface/errors'
 
 export interface TerminalSize {
   readonly rows: number
@@ -22,9 +23,10 @@ export type Route =
 
 export const NO_COPY: Route = {
   kind: 'refusal',
-  message:
-    'SFTP and scp are not supported. ' +
-    'To do: use mycelium cp FROM TO, docker cp, or tar over ssh',
+  message: toDo(
+    'SFTP and scp are not supported',
+    'use mycelium cp FROM TO, docker cp, or tar over ssh',
+  ),
 }
 const USAGE =
   'the user name must be PROJECT.SERVICE for a shell or a command, or PROJECT for docker -H'

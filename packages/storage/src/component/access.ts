@@ -1,6 +1,7 @@
 /** The steps with which requests about a volume begin. */
 import { NEEDS_FULL_NODE, NotReadyError } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
+import { prefixed } from '@mycelium/interface/errors'
 import type { VolumeRecord } from '../core/record.ts'
 import type { OpenOptions } from '../volume-engine.ts'
 import type { VolumeDefinition } from './definition.ts'
@@ -76,5 +77,7 @@ export function refuseUnfilled({ name, isFilling }: VolumeDefinition): void {
 /** @throws {NotReadyError} the volume is being moved to another engine */
 export function refuseMoving(volume: VolumeDefinition): void {
   if (volume.move)
-    throw new NotReadyError(`volume ${volume.name} is busy: ${describeMove(volume, volume.move)}`)
+    throw new NotReadyError(
+      prefixed(`volume ${volume.name} is busy: `, describeMove(volume, volume.move)),
+    )
 }

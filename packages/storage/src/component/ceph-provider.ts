@@ -1,6 +1,7 @@
 /** The connection to the component that provides the engine `ceph`, which is in a higher layer. */
 import { NotReadyError } from '@mycelium/component'
 import type { Clock, KeyValueState, NodeId } from '@mycelium/interface'
+import { advise } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import { RETRY_MS } from '../constants.ts'
 import { StorageNoEngineError } from '../errors.ts'
@@ -14,6 +15,7 @@ const START_MS_MAX = 30_000
 export interface StorageCondition {
   readonly state: 'healthy' | 'degraded' | 'waiting' | 'unavailable'
   readonly message: string
+  readonly remedy?: string | undefined
 }
 
 /** The condition before a starting node has checked the cluster. */
@@ -69,8 +71,8 @@ export class CephAccess implements CephProvider {
   conditionOf(id?: string): StorageCondition {
     if (this.provider) return this.provider.conditionOf(id)
     if (!this.#hasNoCluster) return CEPH_UNCHECKED
-    const message = 'no Ceph cluster is connected. To do: see mycelium ceph show'
-    return { state: 'unavailable', message }
+    const said = advise('no Ceph cluster is connected', 'see mycelium ceph show')
+    return { state: 'unavailable', ...said }
   }
 
   async check(id: string | undefined, signal: AbortSignal): Promise<void> {

@@ -62,6 +62,8 @@ const view = z.lazy(() =>
     sizeBytes: z.int(),
     state: z.enum(['healthy', 'degraded', 'waiting', 'damaged', 'unavailable', 'incomplete']),
     message: z.string(),
+    /** The remedy that the message shows. */
+    remedy: z.string().optional(),
     /** It is absent for the embedded engine. A volume on Ceph has no `copies`. */
     engine: z.enum(ENGINES).optional(),
     /** The target of an unfinished move between engines. */

@@ -1,4 +1,5 @@
 import type { Workload } from '@mycelium/component'
+import { advise, type Advised, advisedOf } from '@mycelium/interface/errors'
 import { type CheckedCopy, type CheckedRecord, fallbacksOf, isAnswering } from '../core/findings.ts'
 import type { WaitReason } from '../core/owner-state.ts'
 import { type CopyState, isInSync } from '../core/record.ts'
@@ -23,9 +24,9 @@ interface Checks {
   readonly members?: Pick<Members, 'describeDelay'>
 }
 
-const WAITS: Readonly<Record<WaitReason, string>> = {
-  full: 'writes wait because a disk is full. To do: free space on the nodes with its replicas',
-  copies: 'writes wait because too few replicas respond. To do: start their nodes',
+const WAITS: Readonly<Record<WaitReason, string | Advised>> = {
+  full: advise('writes wait because a disk is full', 'free space on the nodes with its replicas'),
+  copies: advise('writes wait because too few replicas respond', 'start their nodes'),
   record: 'writes wait for the shared state',
 }
 const TROUBLES: Readonly<Record<CopyState, readonly string[]>> = {
@@ -84,19 +85,18 @@ export function describeVolume(
     })),
   }
   const condition = record?.clients && ceph.conditionOf(id)
-  const [state, message] = condition
-    ? [condition.state, condition.message]
-    : judge(facts, checked, drainOf)
-  if (record === undefined || state === 'unavailable') return { ...facts, state, message }
+  const [state, said] = condition ? [condition.state, condition] : judge(facts, checked, drainOf)
+  const advised = advisedOf(said)
+  if (record === undefined || state === 'unavailable') return { ...facts, state, ...advised }
   if (isFilling) {
     const remedy = `if that was cut off: mycelium volume delete ${name}`
     return { ...facts, state: 'incomplete', message: `its content is being written; ${remedy}` }
   }
-  if (move) return { ...facts, state: 'waiting', message: describeMove(volume, move) }
+  if (move) return { ...facts, state: 'waiting', ...describeMove(volume, move) }
   // This must not count as `incomplete`, because the owners of such volumes replace them.
   if (rollback && holder === undefined)
     return { ...facts, state: 'waiting', message: 'its users wait for an unfinished rollback' }
-  return { ...facts, state, message, ...(state === 'healthy' && judgeSnapshots(volume)) }
+  return { ...facts, state, ...advised, ...(state === 'healthy' && judgeSnapshots(volume)) }
 }
 
 /** The native path needs a direct connection to every replica, whatever the engine could do. */
@@ -114,28 +114,30 @@ function judgeSnapshots({
   belongsTo,
   scrub,
   snapshots = [],
-}: VolumeDefinition): Pick<VolumeView, 'state' | 'message'> | undefined {
+}: VolumeDefinition): Pick<VolumeView, 'state' | 'message' | 'remedy'> | undefined {
   const damaged = snapshots.find(({ id }) => scrub?.damagedSnapshots?.includes(id))
   if (damaged === undefined) return undefined
   // The snapshots of a guest's disk go by the name of the guest.
   const subject = guestNameOf({ belongsTo }) ?? name
   return {
     state: 'degraded',
-    message:
-      `the snapshot ${damaged.name} is damaged on every replica, and older ones may be too. ` +
-      `To do: mycelium snapshot rm ${subject} ${damaged.name}`,
+    ...advise(
+      `the snapshot ${damaged.name} is damaged on every replica, and older ones may be too`,
+      `mycelium snapshot rm ${subject} ${damaged.name}`,
+    ),
   }
 }
 
 export function describeMove(
   { name, id }: VolumeDefinition,
   move: NonNullable<VolumeDefinition['move']>,
-): string {
+): Advised {
   const to = engineOf(move.id)
-  return (
-    `its move to the engine ${to} has reached ${renderSize(move.copiedBytes)}. To do: if that ` +
-    `was cut off, mycelium volume change ${name} --engine ${to}, or --engine ${engineOf(id)} ` +
-    'to cancel it'
+  return advise(
+    `its move to the engine ${to} has reached ${renderSize(move.copiedBytes)}`,
+    'if that ' +
+      `was cut off, mycelium volume change ${name} --engine ${to}, or --engine ${engineOf(id)} ` +
+      'to cancel it',
   )
 }
 
@@ -143,7 +145,7 @@ function judge(
   facts: Facts,
   record: CheckedRecord | undefined,
   drainOf: DrainOf,
-): [VolumeView['state'], string] {
+): [VolumeView['state'], string | Advised] {
   const { name, copiesWanted, waitsFor, scrub } = facts
   if (record === undefined)
     return [
@@ -156,8 +158,10 @@ function judge(
   if (scrub && scrub.lostBytes > 0) {
     return [
       'damaged',
-      `${renderSize(scrub.lostBytes)} are damaged on every replica. ` +
-        'To do: rewrite them, then scrub',
+      advise(
+        `${renderSize(scrub.lostBytes)} are damaged on every replica`,
+        'rewrite them, then scrub',
+      ),
     ]
   }
   const { copies } = record
@@ -197,7 +201,7 @@ function troublesOf({ node, state, finding }: CheckedCopy): readonly string[] {
 }
 
 /** Gives the causes, then the remedies that lose nothing, then the last resort. */
-function whyUnavailable({ name, usedOn, isOpening }: Facts, record: CheckedRecord): string {
+function whyUnavailable({ name, usedOn, isOpening }: Facts, record: CheckedRecord): Advised {
   const nodesThat = (finding: CheckedCopy['finding']): string =>
     record.copies
       .filter((copy) => copy.finding === finding && (isInSync(copy) || finding === 'missing'))
@@ -225,5 +229,5 @@ function whyUnavailable({ name, usedOn, isOpening }: Facts, record: CheckedRecor
     : !away && !silent && `delete the volume: mycelium volume delete ${name}`
   if (lastResort)
     remedies.push(remedies.length > 0 ? `if its data is gone for good, ${lastResort}` : lastResort)
-  return `${causes.filter(Boolean).join('; ')}. To do: ${remedies.join('; ')}`
+  return advise(causes.filter(Boolean).join('; '), remedies.join('; '))
 }

@@ -173,7 +173,7 @@ async function refuseUnmovable(
   if (!use || !use.isUsed) return
   if (move) throw new ConflictError(`${holder} is moving volume ${name} already`)
   if (belongsTo !== undefined)
-    throw new ConflictError(`volume ${name} is in use. To do: stop the ${belongsTo}`)
+    throw new ConflictError(`volume ${name} is in use`, { remedy: `stop the ${belongsTo}` })
 }
 
 async function begin(
@@ -187,8 +187,8 @@ async function begin(
     const kept = takenSnapshots(now, clock.unixMs()).find(({ reason }) => reason === 'user')
     if (kept === undefined) return withVersion({ ...now, move })
     throw new ConflictError(
-      `snapshots cannot move to another engine, and volume ${now.name} has ${kept.name}. ` +
-        'To do: clone it if you need it, and delete it with mycelium snapshot rm NAME SNAPSHOT',
+      `snapshots cannot move to another engine, and volume ${now.name} has ${kept.name}`,
+      { remedy: 'clone it if you need it, and delete it with mycelium snapshot rm NAME SNAPSHOT' },
     )
   }
   await definitions.change(volume, withMove, { signal })

@@ -372,9 +372,9 @@ export class Handlers implements Volumes {
     if (belongsTo !== undefined) return // The owning resource ends its use itself.
     const { usedOn } = await this.#view(wanted, signal)
     if (usedOn === undefined || this.#deps.members.usersOf(wanted).includes(usedOn)) return
-    throw new ConflictError(
-      `volume ${name} is in use on ${usedOn}. To do: there, mycelium volume unmount ${name}`,
-    )
+    throw new ConflictError(`volume ${name} is in use on ${usedOn}`, {
+      remedy: `there, mycelium volume unmount ${name}`,
+    })
   }
 
   /** Rejects if a node that has or uses the volume could no longer read its definition. */

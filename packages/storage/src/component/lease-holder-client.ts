@@ -125,10 +125,10 @@ export class LeaseHolderClient {
     if (holder === undefined) return
     const use = await rpc.ask(holder, { type: 'give-way', id }, signal).catch(() => undefined)
     if (use?.isUsed) {
-      const where = holder === self ? 'this node. To do:' : `${holder}. To do: there,`
-      throw new ConflictError(
-        `volume ${name} is in use on ${where} mycelium volume unmount ${name}`,
-      )
+      const [where, there] = holder === self ? ['this node', ''] : [holder, 'there, ']
+      throw new ConflictError(`volume ${name} is in use on ${where}`, {
+        remedy: `${there}mycelium volume unmount ${name}`,
+      })
     }
     if (clock.now() - since < PATIENCE_MS) return
     throw new NotReadyError(`${holder} holds volume ${name}, and does not give it up`, {

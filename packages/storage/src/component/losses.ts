@@ -66,10 +66,10 @@ export async function promoteStaleReplica(
       belongsTo === undefined
         ? `end a mount that waits for it, or run mycelium volume unmount ${name} --force`
         : `stop ${belongsTo}`
-    throw new ConflictError(
-      `volume ${name} is in use (mycelium volume show ${name} says where). To do: ${fix}`,
-      { cause },
-    )
+    throw new ConflictError(`volume ${name} is in use (mycelium volume show ${name} says where)`, {
+      cause,
+      remedy: fix,
+    })
   })
   try {
     const { record, chosen } = await choose()

@@ -86,9 +86,9 @@ export class OpenVolumes implements AsyncDisposable {
     const before = this.#used.get(id)
     if (before?.signal.aborted) await before.ended
     if (this.#used.has(id)) {
-      throw new ConflictError(
-        `volume ${name} is in use on this node. To do: mycelium volume unmount ${name}`,
-      )
+      throw new ConflictError(`volume ${name} is in use on this node`, {
+        remedy: `mycelium volume unmount ${name}`,
+      })
     }
     signal.throwIfAborted()
     const leased = new LeasedVolume<Opened>({

@@ -99,7 +99,7 @@ async function moveTo(
 }
 
 function replicasChanged(name: string): Error {
-  return new ConflictError(`the replicas of volume ${name} have changed. To do: ${AGAIN}`)
+  return new ConflictError(`the replicas of volume ${name} have changed`, { remedy: AGAIN })
 }
 
 function subjectOf({ definition: { name, belongsTo } }: VolumeSurvey): string {

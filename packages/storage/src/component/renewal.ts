@@ -1,6 +1,7 @@
 /** The part of volumes in an upgrade. The relays of mounts replace themselves. */
 import type { Renewal } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
+import { toDo } from '@mycelium/interface/errors'
 import type { VolumeView } from './commands.ts'
 import type { PeerRpc } from './peer-rpc.ts'
 
@@ -21,7 +22,7 @@ export async function surveyMounts(
       const mount = `mount of volume ${name} on ${node}`
       const fix = 'unmount the volume there, and mount it again'
       if (isRenewing) waits.push(`the ${mount} to get a new process`)
-      else left.push(`The ${mount} keeps its old process. To do: ${fix}.`)
+      else left.push(toDo(`The ${mount} keeps its old process`, `${fix}.`))
     }
   }
   return { waits, left }

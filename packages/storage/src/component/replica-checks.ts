@@ -1,6 +1,6 @@
 import type { Clock, NodeId } from '@mycelium/interface'
 import { pause, within } from '@mycelium/interface/system'
-import { type CheckedRecord, type Finding, withFindings } from '../core/findings.ts'
+import { type CheckedRecord, type CopyPresence, withFindings } from '../core/findings.ts'
 import { copyOn, type CopyRecord, isInSync, type VolumeRecord } from '../core/record.ts'
 import { copyName } from '../data-path.ts'
 import type { PeerRpc } from './peer-rpc.ts'
@@ -27,7 +27,7 @@ interface ReplicaChecksDeps {
 
 interface Result {
   readonly disk: string
-  readonly finding: Finding
+  readonly finding: CopyPresence
   readonly askedAt: number
   readonly failingSince?: number
 }
@@ -134,7 +134,7 @@ export class ReplicaChecks {
     for (const [id, results] of this.#results) if (results.size === 0) this.#results.delete(id)
   }
 
-  #findingOf(id: string, { node, disk }: CopyRecord): Finding {
+  #findingOf(id: string, { node, disk }: CopyRecord): CopyPresence {
     const { members } = this.#deps
     if (members.isRemoved(node)) return 'removed'
     if (!members.isReached(node)) {
@@ -187,12 +187,12 @@ export class ReplicaChecks {
     { id, record }: RecordedVolume,
     copy: CopyRecord,
     signal: AbortSignal,
-  ): Promise<Finding | undefined> {
+  ): Promise<CopyPresence | undefined> {
     const { rpc, clock } = this.#deps
     const askedAt = clock.now()
     const finding = await rpc
       .ask(copy.node, { type: 'copy', name: copyName(id, record) }, signal)
-      .then(({ disk }): Finding => (disk === copy.disk ? 'present' : 'missing'))
+      .then(({ disk }): CopyPresence => (disk === copy.disk ? 'present' : 'missing'))
       .catch(() => undefined)
     const isNews = finding === 'missing' && this.#findingOf(id, copy) !== 'missing'
     if (isNews && !(await this.#isStillRecorded(id, copy, signal))) return 'unchecked'
@@ -210,7 +210,7 @@ export class ReplicaChecks {
     )
   }
 
-  #note(id: string, copy: CopyRecord, askedAt: number, finding: Finding | undefined): void {
+  #note(id: string, copy: CopyRecord, askedAt: number, finding: CopyPresence | undefined): void {
     const { node, disk } = copy
     const results = this.#results.getOrInsertComputed(id, () => new Map<NodeId, Result>())
     const last = results.get(node)

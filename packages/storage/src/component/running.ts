@@ -12,6 +12,7 @@ import {
 import type { ServiceReport } from '@mycelium/component/core'
 import { changeRules, type PlacementRules } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
+import { type Advised, advisedOf } from '@mycelium/interface/errors'
 import { Mirror } from '@mycelium/interface/mirror'
 import { StorageClosedError } from '../errors.ts'
 import { CephAccess, type CephRegistry } from './ceph-provider.ts'
@@ -49,7 +50,7 @@ class LazyManager implements AsyncDisposable {
   readonly ceph: CephAccess
   readonly lanes: LaneFindings
   manager: VolumeManager | undefined
-  failure: string | undefined
+  failure: Advised | undefined
 
   constructor(context: VolumeManagerDeps, config: VolumesConfig) {
     this.#context = context
@@ -71,8 +72,8 @@ class LazyManager implements AsyncDisposable {
   }
 
   get checks(): readonly Check[] {
-    const message = this.manager ? this.manager.trouble : this.failure
-    return message === undefined ? [] : [{ name: 'volumes', ok: false, message }]
+    const said = this.manager ? this.manager.trouble : this.failure
+    return said === undefined ? [] : [{ name: 'volumes', ok: false, ...said }]
   }
 
   get faults(): readonly Finding[] {
@@ -80,7 +81,9 @@ class LazyManager implements AsyncDisposable {
     if (this.manager) return this.manager.faults
     if (clock.now() - (this.#startingSince ?? Infinity) >= HUNG_MS)
       return [FINDINGS['volumes-disk-hung']({ folder })]
-    return this.failure === undefined ? [] : [FINDINGS['volumes-stopped']({ error: this.failure })]
+    return this.failure === undefined
+      ? []
+      : [FINDINGS['volumes-stopped']({ error: this.failure.message })]
   }
 
   /** Reads whether the network has a volume, without starting the engine. */
@@ -115,7 +118,7 @@ class LazyManager implements AsyncDisposable {
   #wake(): void {
     const { clock } = this.#context
     this.#load().catch((error: unknown) => {
-      this.failure = String(error)
+      this.failure = { ...advisedOf(error), message: String(error) }
       this.#cancelRetry?.()
       if (!this.#isEnded)
         this.#cancelRetry = clock.schedule(clock.now() + RETRY_MS, () => this.#wake())

@@ -15,10 +15,10 @@ const STATES: Readonly<Record<VolumeView['state'], ServiceState>> = {
 export function serviceReportsOf(volumes: readonly VolumeView[]): ServiceReport[] {
   return volumes
     .filter(({ belongsTo, state }) => belongsTo === undefined || state !== 'healthy')
-    .map(({ name, belongsTo, state, usedOn: node, message }) => {
+    .map(({ name, belongsTo, state, usedOn: node, message, remedy }) => {
       const guest = guestNameOf({ belongsTo })
       const what = guest ? { kind: 'disk', name: guest } : { kind: 'volume', name }
       const details = `mycelium volume show ${name}`
-      return { ...what, state: STATES[state], node, message, details }
+      return { ...what, state: STATES[state], node, message, remedy, details }
     })
 }

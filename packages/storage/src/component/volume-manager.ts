@@ -12,6 +12,7 @@ import {
 } from '@mycelium/component'
 import { placementFindings } from '@mycelium/component/core'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
+import { type Advised, prefixed } from '@mycelium/interface/errors'
 import { Mirror } from '@mycelium/interface/mirror'
 import { unlessAborted } from '@mycelium/interface/system'
 import { spareAmong } from '@mycelium/rhizomorph'
@@ -198,11 +199,11 @@ export class VolumeManager implements AsyncDisposable {
   }
 
   /** The problem that blocks this node's volumes until an operator acts, if there is one. */
-  get trouble(): string | undefined {
+  get trouble(): Advised | undefined {
     const isFull = ({ volume }: Reconciler): boolean =>
       this.#deps.openVolumes.useOf(volume.id).waitsFor === 'full'
     const full = [...this.#reconcilers.values()].find(isFull)?.view
-    return full && `${full.name}: ${full.message}`
+    return full && prefixed(`${full.name}: `, full)
   }
 
   get faults(): readonly Finding[] {

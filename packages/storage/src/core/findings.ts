@@ -8,10 +8,10 @@ import { type CopyRecord, isInSync, type VolumeRecord } from './record.ts'
  * - `silent`: its node is connected, and has not answered for a while, or cannot use its disk.
  * - `away`, `removed`: its node is not connected, or is no longer a member.
  */
-export type Finding = 'present' | 'missing' | 'unchecked' | 'silent' | 'away' | 'removed'
+export type CopyPresence = 'present' | 'missing' | 'unchecked' | 'silent' | 'away' | 'removed'
 
 export interface CheckedCopy extends CopyRecord {
-  readonly finding: Finding
+  readonly finding: CopyPresence
 }
 
 export interface CheckedRecord extends VolumeRecord {
@@ -24,7 +24,7 @@ export const isAnswering = ({ finding }: CheckedCopy): boolean =>
 /** Returns the record as it is now: a missing replica is not in sync, whatever was recorded. */
 export function withFindings(
   record: VolumeRecord,
-  findingOf: (copy: CopyRecord) => Finding,
+  findingOf: (copy: CopyRecord) => CopyPresence,
 ): CheckedRecord {
   const copies = record.copies.map((copy): CheckedCopy => {
     const finding = findingOf(copy)

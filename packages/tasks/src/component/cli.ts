@@ -7,6 +7,7 @@ import {
   plainCommands,
   repeated,
 } from '@mycelium/component/cli'
+import { toDo } from '@mycelium/interface/errors'
 import { LIARS_MAX, TASK_API } from '../constants.ts'
 import type { CopiedFile } from './cli-files.ts'
 import type { MapOptions } from './cli-map.ts'
@@ -79,7 +80,7 @@ export const addTask: AddCommand = (program, act) => {
     table: {
       head: ['NAME', 'NAMESPACE OF PODS'],
       rows: ({ grants }) => grants.map(({ name, namespace = '-' }) => [name, namespace]),
-      none: 'Nobody has a grant. To do: mycelium task grant NAME',
+      none: toDo('Nobody has a grant', 'mycelium task grant NAME'),
     },
   })
 }

@@ -82,6 +82,10 @@ export const VM_COMMANDS = {
         hosts: z.array(nodeId),
         /** Why the VM cannot be created, as messages for users. */
         lacks: z.array(z.string()),
+        /** The same with their remedies as fields, if any has one. */
+        advisedLacks: z
+          .array(z.object({ message: z.string(), remedy: z.string().optional() }))
+          .optional(),
         /** A warning: the VM can be made, but a gateway lacks passt for outgoing connections. */
         noWayOut: z.string().optional(),
         /** The VM hosts that cannot host this VM. Nodes of the first release omit it. */

@@ -1,12 +1,14 @@
 /** Builds the status of a VM that commands return. */
 import { describePlatform, holdersIn } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
+import { advise, type Advised, joinClauses } from '@mycelium/interface/errors'
 import { hostOf } from '@mycelium/lan/core'
 import type { CommandResult } from './commands.ts'
 import { delayText } from '../core/delay-texts.ts'
 import { describeMissingPasst } from '../core/missing-passt.ts'
 import { type HostCandidate, whyNotNew } from '../core/plan-vm-hosts.ts'
 import { type GuestSize, isElastic, isGuessed, memoryFor } from '../core/vm-memory.ts'
+import { UNPROTECTED } from '../core/service-state.ts'
 import { isAppliance, type VmDefinition, volumeNameOf } from './definition.ts'
 import { hasOwnCpu, type KnownHost } from './placement/fit-hosts.ts'
 import { describeCopies, describeFiles, describeLoss, lacksFiles } from './health/describe-files.ts'
@@ -55,7 +57,7 @@ export function describeVm(
   const missing = hosts.filter((node) => node !== active && !protectedBy.includes(node))
   const copies = describeCopies(active, missing, candidates)
   const idle = state === 'stopped' ? [] : missing.filter((node) => !copies.has(node))
-  const files = describeFiles(definition, state, candidates).map((text) => `; ${text}`)
+  const files = describeFiles(definition, state, candidates)
   return {
     name,
     image: image.name,
@@ -88,23 +90,24 @@ export function describeVm(
     }),
     accelerator,
     epoch: String(view.epoch),
-    message:
-      why ??
-      (
+    ...(why ??
+      joinClauses(
         diskMessage(definition, state, disk) ??
-        vmStatusMessage({
-          ...{ name, state, backups, unprotected, survive },
-          ...(definition.disk && { disk: definition.disk }),
-          protectedBy: protectedBy.length,
-          hosts: hosts.length,
-          away: awayOf(missing, active, candidates),
-          copying: [...copies.values()].join(', '),
-          ...{ voterCount, pair, hasOwnLoader: definition.firmware !== undefined },
-          // A VM with `always` stops only on request, so its last lines explain nothing.
-          lastLines: definition.restart === 'always' ? undefined : now.record?.lastLines,
-          wanted: wantedBy(definition),
-        })
-      ).concat(...files, ...failuresOf(idle, candidates)),
+          vmStatusMessage({
+            ...{ name, state, backups, unprotected, survive },
+            ...(definition.disk && { disk: definition.disk }),
+            protectedBy: protectedBy.length,
+            hosts: hosts.length,
+            away: awayOf(missing, active, candidates),
+            copying: [...copies.values()].join(', '),
+            ...{ voterCount, pair, hasOwnLoader: definition.firmware !== undefined },
+            // A VM with `always` stops only on request, so its last lines explain nothing.
+            lastLines: definition.restart === 'always' ? undefined : now.record?.lastLines,
+            wanted: wantedBy(definition),
+          }),
+        ...files,
+        ...failuresOf(idle, candidates),
+      )),
   }
 }
 
@@ -116,21 +119,23 @@ function stateWithDisk(
   vm: VmDefinition,
   now: VmView,
   { candidates, disk }: { candidates: readonly KnownHost[]; disk: DiskView | undefined },
-): { readonly state: VmState; readonly why?: string } {
+): { readonly state: VmState; readonly why?: Advised } {
   const state = stateOf(vm, now)
   if (state === 'stopped') return { state }
   if (isVolumeOutOfReach(disk)) return { state: 'lost' }
   if (candidates.some(({ node, awaitsMemory }) => node === now.active && awaitsMemory))
-    return { state: 'starting', why: `waits for the memory to boot on ${now.active}` }
+    return { state: 'starting', why: { message: `waits for the memory to boot on ${now.active}` } }
   const loss = state === 'running' ? undefined : describeLoss(vm, candidates)
   if (loss === undefined) return { state }
-  return { state: 'lost', why: `no node runs it, and ${loss.problem}. To do: ${loss.fix}` }
+  return { state: 'lost', why: advise(`no node runs it, and ${loss.problem}`, loss.fix) }
 }
 
 /** Returns a clause for each of these hosts that has failed to start. */
-function failuresOf(nodes: readonly NodeId[], candidates: readonly KnownHost[]): string[] {
-  return candidates.flatMap(({ node, failure }) =>
-    failure && nodes.includes(node) ? `; last failure on ${node}: ${failure}` : [],
+function failuresOf(nodes: readonly NodeId[], candidates: readonly KnownHost[]): Advised[] {
+  return candidates.flatMap(({ node, failure, remedy }) =>
+    failure && nodes.includes(node)
+      ? { message: `last failure on ${node}: ${failure}`, remedy }
+      : [],
   )
 }
 
@@ -296,7 +301,7 @@ function vmStatusMessage(
     /** What a node needs in order to be a standby. */
     readonly wanted: string
   },
-): string {
+): string | Advised {
   switch (vm.state) {
     case 'stopped':
       if (vm.lastLines === undefined) return 'stopped'
@@ -304,7 +309,7 @@ function vmStatusMessage(
     case 'starting':
       return 'starts'
     case 'lost':
-      return `no node runs it. To do: ${fixOfLost(vm)}`
+      return advise('no node runs it', fixOfLost(vm))
     case 'running': {
       if (vm.backups === 0) return 'it stops if its machine fails, since no standby was asked for'
       if (vm.protectedBy >= vm.backups) {
@@ -324,10 +329,10 @@ function vmStatusMessage(
       if (isHeld) return vm.copying ? `${waits}: ${vm.copying}` : waits
       if (vm.away.length > 0) {
         const away = `${vm.away.join(', ')} cannot be reached`
-        return vm.protectedBy === 0 ? `unprotected: ${away}` : `lacks a standby: ${away}`
+        return vm.protectedBy === 0 ? UNPROTECTED + away : `lacks a standby: ${away}`
       }
       return vm.protectedBy === 0
-        ? `unprotected: ${vm.copying || 'its standby is not in sync'}`
+        ? UNPROTECTED + (vm.copying || 'its standby is not in sync')
         : vm.copying || 'one more standby is syncing'
     }
   }

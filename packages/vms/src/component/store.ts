@@ -227,8 +227,8 @@ export class VmStore implements AsyncDisposable {
     })
     if (excess === undefined) return guard
     throw new ConflictError(
-      `with ${name} and its standbys, the namespace ${namespace} would have ${excess}. ` +
-        'To do: use less, or ask for a larger quota',
+      `with ${name} and its standbys, the namespace ${namespace} would have ${excess}`,
+      { remedy: 'use less, or ask for a larger quota' },
     )
   }
 

@@ -1,4 +1,5 @@
 /** Describes the delay of a VM or a project, with its cause and its remedies. */
+import { toDo } from '@mycelium/interface/errors'
 import type { DelayFigures, DelayReport } from './delay-watch.ts'
 
 /** The targets that a remedy suggests. */
@@ -60,7 +61,7 @@ export function ignoredDelay(
   got: typeof wanted,
 ): string[] {
   if (!wanted.maxDelayMs || got.maxDelayMs !== undefined) return []
-  return ['--max-delay is ignored, because the daemon is too old. To do: restart it to update it']
+  return [toDo('--max-delay is ignored, because the daemon is too old', 'restart it to update it')]
 }
 
 export function rateText(bytesPerSecond: number): string {

@@ -1,4 +1,5 @@
 import type { NodeId } from '@mycelium/interface'
+import { toDo } from '@mycelium/interface/errors'
 import type { GatewayOffer } from '@mycelium/lan/core'
 
 /**
@@ -12,8 +13,10 @@ export function describeMissingPasst(
   const lacking = offers.find(({ node, lacksPasst }) => lacksPasst && gateways.includes(node))
   if (lacking === undefined) return {}
   return {
-    noWayOut:
+    noWayOut: toDo(
       `passt is not installed on the gateway ${lacking.node}, so the guest reaches no registry ` +
-      `and no Internet through it. To do: sudo apt-get install passt there`,
+        'and no Internet through it',
+      'sudo apt-get install passt there',
+    ),
   }
 }

@@ -3,6 +3,7 @@
  * ended, and its daemon starts a current one. An old active host ends when the guest has moved.
  */
 import type { NodeId } from '@mycelium/interface'
+import { toDo } from '@mycelium/interface/errors'
 
 /** A machine that hosts the VM, or could. */
 export interface RenewedHost {
@@ -110,20 +111,21 @@ function obstacleOf(
     return `it runs on ${active.node}, which is unreachable or not upgraded. ${reboot(vm)}`
   if (active?.process === 'old') {
     if (moveFailure !== undefined) {
-      const fix = standbyCount > 0 ? `To do: when it is less busy, ${migrate}` : reboot(vm)
+      const fix = standbyCount > 0 ? toDo('', `when it is less busy, ${migrate}`) : reboot(vm)
       return `it could not be moved (${moveFailure}). ${fix}`
     }
     if (!standbys.some(({ mayRun }) => mayRun)) return `no other machine can run it. ${reboot(vm)}`
   }
   if (standbyCount === 0 || mayLackStandby || standbys.length >= 2) return undefined
-  return (
-    'no further machine can be its standby meanwhile. ' +
-    `To do: if it may be unprotected for a while, ${migrate} twice`
+  return toDo(
+    'no further machine can be its standby meanwhile',
+    `if it may be unprotected for a while, ${migrate} twice`,
   )
 }
 
 function reboot({ name }: RenewedVm): string {
-  return `To do: when it may boot again, run mycelium vm stop ${name} and mycelium vm start ${name}`
+  const again = `mycelium vm stop ${name} and mycelium vm start ${name}`
+  return toDo('', `when it may boot again, run ${again}`)
 }
 
 /** Returns nothing once all standbys are current and in sync. */

@@ -44,6 +44,8 @@ export interface HostCandidate extends RuleVerdict {
   readonly unfit?: string
   /** Why the VM's host process failed to start there. The node keeps retrying. */
   readonly failure?: string
+  /** The remedy that `failure` shows. */
+  readonly remedy?: string
   /**
    * The memory that its VMs leave free, in MiB. If absent, it is unknown and assumed to suffice.
    */

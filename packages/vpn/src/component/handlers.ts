@@ -52,9 +52,9 @@ export function serverHandlers(deps: Deps): Omit<All, 'vpn.add' | 'vpn.remove'> 
     'vpn.disable': async ({ removeDevices }, options) => {
       await access.accounts.change(({ people }) => {
         if (devicesOf(people).length > 0 && !removeDevices)
-          throw new ConflictError(
-            'the VPN has devices, which would have to be added again. To do: add --remove-devices',
-          )
+          throw new ConflictError('the VPN has devices, which would have to be added again', {
+            remedy: 'add --remove-devices',
+          })
         return { people: people.map((person) => ({ ...person, devices: undefined })) }
       }, options)
       // The address goes first, because a VPN that is still enabled after a crash takes one again.
@@ -90,9 +90,9 @@ export function deviceHandlers(deps: Deps): Pick<All, 'vpn.add' | 'vpn.remove'> 
       await access.accounts.change((now) => {
         const [all, { devices = [] }] = [devicesOf(now.people), personIn(now, person)]
         if (devices.some((one) => one.name === name))
-          throw new ConflictError(
-            `${person} has a device ${name}. To do: mycelium vpn remove ${person} ${name}`,
-          )
+          throw new ConflictError(`${person} has a device ${name}`, {
+            remedy: `mycelium vpn remove ${person} ${name}`,
+          })
         if ([record.value, ...all].some((one) => one.publicKey === publicKey))
           throw new ConflictError('that key is in use')
         const taken = all.map((one) => one.address)

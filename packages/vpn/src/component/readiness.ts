@@ -1,6 +1,6 @@
 import type { Finding } from '@mycelium/component'
 import { prepareWireGuardProgram } from '@mycelium/images'
-import { errorOf } from '@mycelium/interface/errors'
+import { advisedOf, errorOf, withoutRemedy } from '@mycelium/interface/errors'
 import { type ServerInit, WireGuardServer } from '../wireguard-server.ts'
 import type { Context } from './context.ts'
 import { FINDINGS } from './findings.ts'
@@ -61,8 +61,11 @@ export class Readiness {
   }
 
   failed(error: unknown): void {
-    const { message, fix }: Error & { readonly fix?: string } = errorOf(error)
-    const why = message.trim().replaceAll(/\s+/g, ' ').slice(0, CAUSE_CHARS_MAX)
+    const { fix = advisedOf(error).remedy }: Error & { readonly fix?: string } = errorOf(error)
+    const why = withoutRemedy(advisedOf(error))
+      .trim()
+      .replaceAll(/\s+/g, ' ')
+      .slice(0, CAUSE_CHARS_MAX)
     this.#context.logger.log('warn', 'WireGuard does not run', { why })
     this.command = undefined
     this.finding = { ...FINDINGS['vpn-server']({ why }), ...(fix !== undefined && { fix }) }

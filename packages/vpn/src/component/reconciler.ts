@@ -85,7 +85,8 @@ export class Reconciler implements AsyncDisposable {
 
   get findings(): readonly Finding[] {
     if (!this.#record) return []
-    const [{ finding }, { holder, lack: why }] = [this.#readiness, this.address.status]
+    const [{ finding }, { holder, lack, remedy }] = [this.#readiness, this.address.status]
+    const why = lack && { message: lack, remedy }
     return [...(finding ? [finding] : []), ...(why && !holder ? [FINDINGS.vpn({ why })] : [])]
   }
 

@@ -38,7 +38,9 @@ export function personHandlers(deps: IssueDeps): HandlersOf<'person'> {
       await checkScopes(deps, grants, options)
       const added = ({ people }: Accounts): Person[] => {
         if (people.every((one) => one.name !== name)) return [...people, { name, grants }]
-        throw new ConflictError(`${name} exists already. To do: mycelium person invite ${name}`)
+        throw new ConflictError(`${name} exists already`, {
+          remedy: `mycelium person invite ${name}`,
+        })
       }
       return await invite(name, added, options)
     },

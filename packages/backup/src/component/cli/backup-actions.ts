@@ -1,5 +1,6 @@
 import { EXIT_FAILED, EXIT_OK } from '@mycelium/component'
 import { asRaw, type CommandContext, renderDuration, renderTable } from '@mycelium/component/cli'
+import { toDo } from '@mycelium/interface/errors'
 import { parseSize, renderSize } from '@mycelium/storage/component'
 import { renderMoment } from '../../core/moment.ts'
 import { intervalsOf, LOCAL_INTERVALS, monthlyDownloadsOf } from '../schedule.ts'
@@ -166,7 +167,7 @@ function report(
 
 function overviewLines(overview: BackupOverview): string[] {
   const { target, items, usage, activity, problems } = overview
-  if (target === undefined) return [`Nothing is backed up. To do: ${NO_TARGET_FIX}`]
+  if (target === undefined) return [toDo('Nothing is backed up', NO_TARGET_FIX)]
   const ago = (time: number): string => `${renderDuration(Math.max(0, Date.now() - time))} ago`
   const rows = items.map(({ name, saved, tested }) => [
     name === NETWORK_KEY ? '(the network)' : name,

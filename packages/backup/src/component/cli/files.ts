@@ -108,7 +108,7 @@ async function withFiles<Result>(
   let working: Promise<Result> | undefined
   const use = async ({ backup, sizeBytes, kind }: Opened, caller: Caller): Promise<Result> => {
     if (kind !== 'project')
-      throw new UsageError(`${name} is no project. To do: restore all of it with --as`)
+      throw new UsageError(`${name} is no project`, { remedy: 'restore all of it with --as' })
     using client = new CallClient({
       send: (bytes) => caller.send(bytes),
       receive: () => responses,

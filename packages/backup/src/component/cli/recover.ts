@@ -160,8 +160,8 @@ async function checkSilent({ members }: Manifest<'network'>, signal: AbortSignal
   signal.throwIfAborted()
   if (answering === undefined) return
   throw new ConflictError(
-    `a former node still answers (${answering}), and a recovery would give up its ` +
-      'newer data. To do: join new machines to it, or give --force if that is another machine',
+    `a former node still answers (${answering}), and a recovery would give up its ` + 'newer data',
+    { remedy: 'join new machines to it, or give --force if that is another machine' },
   )
 }
 

@@ -49,11 +49,11 @@ export async function restore(
   const as = input.as?.replace(VOLUME_KEY_PREFIX, '')
   const key = as === undefined ? backup.name : backup.name.replace(/[^.]+$/, as)
   if ((await listSubjects(context, job)).some((one) => keyOf(one) === key)) {
-    throw new ConflictError(
-      `${as ?? input.name} exists, and a restore overwrites nothing. ` +
-        'To do: choose a new name with --as, which loses nothing, or remove it first, which ' +
+    throw new ConflictError(`${as ?? input.name} exists, and a restore overwrites nothing`, {
+      remedy:
+        'choose a new name with --as, which loses nothing, or remove it first, which ' +
         `drops all that was written since ${renderMoment(backup.time)}`,
-    )
+    })
   }
   const isForeign = input.from !== undefined
   try {
@@ -78,7 +78,9 @@ export async function readDisk(
   const project = job.actor && (await admittedProject(context, input, job))
   // The errors of a repository name its address and the backups of other namespaces.
   const refusal = (): Error =>
-    new UsageError(`no such backup of this ${input.name} can be read. To do: try it on a node`)
+    new UsageError(`no such backup of this ${input.name} can be read`, {
+      remedy: 'try it on a node',
+    })
   const refuse = (error: unknown): never => {
     job.signal.throwIfAborted()
     throw project ? refusal() : error

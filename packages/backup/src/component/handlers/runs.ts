@@ -81,9 +81,9 @@ export async function removeBackups(
     const exists = (await listSubjects(context, run)).some((one) => keyOf(one) === all[0]?.name)
     const { saved } = await context.store.item(run.target, all[0]?.name ?? '', run)
     if (exists && (id === '' || named.some((one) => one.id === saved?.id)))
-      throw new ConflictError(
-        `${name} still exists, so its newest backup stays. To do: name another with --id`,
-      )
+      throw new ConflictError(`${name} still exists, so its newest backup stays`, {
+        remedy: 'name another with --id',
+      })
     await checkDeletable(run)
     await deleteBackups(run, named)
     return { count: named.length }
@@ -98,15 +98,16 @@ export async function pruneNow(
   return await inRun(context, job, async (run) => {
     const { damage } = await context.store.item(run.target, NETWORK_KEY, run)
     if (damage)
-      throw new ConflictError(
-        'the backups are damaged, so an old one may be the last good one. ' +
-          'To do: mycelium backup check --repair',
-      )
+      throw new ConflictError('the backups are damaged, so an old one may be the last good one', {
+        remedy: 'mycelium backup check --repair',
+      })
     const plan = await planExpiry(run)
     if (!isPlan) {
       await checkDeletable(run)
       if (ids && plan.expired.some(({ id }) => !ids.includes(id)))
-        throw new ConflictError('more backups have expired meanwhile. To do: repeat this command')
+        throw new ConflictError('more backups have expired meanwhile', {
+          remedy: 'repeat this command',
+        })
       await deleteBackups(run, plan.expired)
     }
     const usage = await recordUsage(run)

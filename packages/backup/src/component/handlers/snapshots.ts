@@ -155,10 +155,11 @@ function defaultTarget(subject: Subject, all: readonly SnapshotView[]): Snapshot
     subject.kind === 'project'
       ? 'from before a deploy or an update of the last week'
       : 'that a user took'
-  throw new UsageError(
-    `${name} has no snapshot ${lack}. To do: choose one with --to from ` +
+  throw new UsageError(`${name} has no snapshot ${lack}`, {
+    remedy:
+      'choose one with --to from ' +
       `mycelium snapshot list ${name}, or a backup with mycelium restore ${name}`,
-  )
+  })
 }
 
 function describeRollback(

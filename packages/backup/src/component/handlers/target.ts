@@ -4,6 +4,7 @@ import { stat } from 'node:fs/promises'
 import { codeOf, ConflictError, missingPrograms, UsageError } from '@mycelium/component'
 import { publicKeyOf } from '@mycelium/identity'
 import type { AbortOptions } from '@mycelium/interface'
+import { toDo } from '@mycelium/interface/errors'
 import { type Access, openAccess, sealAccess } from '../access.ts'
 import { addressOf } from '../address.ts'
 import { tunnelTo } from '../bridge-target.ts'
@@ -89,7 +90,7 @@ export async function setTarget(
   const target = await store.findTarget(job)
   if (target && isExposed(context, target)) {
     const { message, fix } = FINDINGS['backup-exposed']()
-    notes.push(`${message}. To do: ${fix}`)
+    notes.push(toDo(message, fix))
   }
   return { overview: await readOverview(context, job), notes, ...(isGenerated && { passphrase }) }
 }
@@ -152,17 +153,17 @@ async function openOrCreate(
     return false
   } catch (error) {
     if (codeOf(error) === 'ERR_BACKUP_PASSPHRASE' && isGenerated)
-      throw new UsageError(
-        `${opened.url} has backups already. ` +
-          'To do: give their passphrase with --passphrase-file, or an empty directory',
-      )
+      throw new UsageError(`${opened.url} has backups already`, {
+        remedy: 'give their passphrase with --passphrase-file, or an empty directory',
+      })
     if (codeOf(error) !== 'ERR_BACKUP_NOT_FOUND') throw error
     if (!mayCreate)
-      throw new UsageError(
-        `the repository at ${opened.url} is gone. To do: for a directory, check that its disk is ` +
+      throw new UsageError(`the repository at ${opened.url} is gone`, {
+        cause: error,
+        remedy:
+          'for a directory, check that its disk is ' +
           'mounted. To begin a new repository there, first run mycelium backup off',
-        { cause: error },
-      )
+      })
   }
   await (
     await RepositoryWorker.open(context, { ...opened, create: true }, signal)
@@ -186,10 +187,10 @@ async function checkReuse(
   const isCompromised = ({ node }: { readonly node: string }): boolean =>
     membership.state?.isNodeCompromised?.(publicKeyOf(node)) === true
   const refusal = (why: string): Error =>
-    new ConflictError(
-      `${why}. To do: choose another directory. ` +
-        'To restore from this one: mycelium restore NAME --from URL',
-    )
+    new ConflictError(why, {
+      remedy:
+        'choose another directory. ' + 'To restore from this one: mycelium restore NAME --from URL',
+    })
   if (owner.id !== network)
     throw refusal(`${url} has the backups of another network, ${owner.name}`)
   // The record of the current target says exactly who knows its key.
@@ -205,7 +206,7 @@ function programWarnings(url: string): string[] {
   })
   if (missing === undefined) return []
   const { message, fix } = missing
-  return [`${message}, so old backups cannot be deleted. To do: on each full node, ${fix}`]
+  return [toDo(`${message}, so old backups cannot be deleted`, `on each full node, ${fix}`)]
 }
 
 async function warningsOf(

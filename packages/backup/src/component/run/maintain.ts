@@ -52,10 +52,9 @@ export async function recordUsage(run: Run): Promise<StoreUsage | undefined> {
 export async function checkDeletable(run: Run): Promise<void> {
   const usage = await recordUsage(run)
   if (usage === undefined || usage.deletableUntil !== undefined) return
-  throw new ConflictError(
-    `${run.target.url} is append-only. To do: ask its host to run ` +
-      '"bridge allow-deletion NAME", and then repeat this command',
-  )
+  throw new ConflictError(`${run.target.url} is append-only`, {
+    remedy: 'ask its host to run ' + '"bridge allow-deletion NAME", and then repeat this command',
+  })
 }
 
 /** Removes backups, and frees the space that only they have needed. */

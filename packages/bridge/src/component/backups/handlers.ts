@@ -39,9 +39,9 @@ export function storeHandlers(
       if (!bridgeIn(await store.read(options), bridge).imports.some((one) => one.name === name)) {
         if (accept) await importStore(deps, named, options)
         else
-          throw new UsageError(
-            `${name} is not imported. To do: mycelium bridge import ${bridge} ${name}`,
-          )
+          throw new UsageError(`${name} is not imported`, {
+            remedy: `mycelium bridge import ${bridge} ${name}`,
+          })
       }
       const { restServer, login } = await tunnels.to(named)
       return { restServer, login }

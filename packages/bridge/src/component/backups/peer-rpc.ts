@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream'
 import { type Links, type NodeContext, NotReadyError } from '@mycelium/component'
 import { PeerChannel, PeerRequest } from '@mycelium/component/peers'
 import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
-import { messageOf } from '@mycelium/interface/errors'
+import { advisedOf, messageOf } from '@mycelium/interface/errors'
 import { ChannelStream } from '@mycelium/vms'
 import * as z from 'zod'
 import { label } from '../commands.ts'
@@ -23,6 +23,7 @@ const request = z.object({
 const response = z.object({
   status: z.object({ folder: z.string(), usedBytes: z.int() }).optional(),
   problem: z.string().optional(),
+  remedy: z.string().optional(),
 })
 
 export const STORE_REQUESTS = new PeerRequest({
@@ -68,11 +69,11 @@ export class Stores implements AsyncDisposable {
   /** Resolves to the status if that was asked for. Rejects with `ERR_NODE_NOT_READY`. */
   async ask(node: NodeId, asked: Request, given: AbortOptions): Promise<StoreStatus | undefined> {
     const answer = STORE_REQUESTS.ask(this.#deps, node, asked, given)
-    const { status, problem } = await answer.catch((cause: unknown) => {
+    const { status, problem, remedy } = await answer.catch((cause: unknown) => {
       given.signal?.throwIfAborted()
       throw new NotReadyError('the node of the store does not respond', { cause })
     })
-    if (problem !== undefined) throw new NotReadyError(problem)
+    if (problem !== undefined) throw new NotReadyError({ message: problem, remedy })
     return status
   }
 
@@ -103,7 +104,7 @@ export class Stores implements AsyncDisposable {
         : hosted.check(asked, options))
       return {}
     } catch (error) {
-      return { problem: messageOf(error) }
+      return { problem: messageOf(error), remedy: advisedOf(error).remedy }
     }
   }
 

@@ -12,5 +12,5 @@ export function checkOffered(
     stores.length > 0
       ? `use ${stores.map((one) => `bridge:${bridge}/${one}`).join(' or ')}`
       : 'ask its owner to run "bridge export NAME backups --size SIZE"'
-  throw new UsageError(`${bridge} exports no backup store named ${name}. To do: ${remedy}`)
+  throw new UsageError(`${bridge} exports no backup store named ${name}`, { remedy })
 }

@@ -97,10 +97,14 @@ export function withLink(
   const former = all.find((one) => one.name === name)
   const others = all.filter((one) => one !== former)
   if (former && !replace)
-    throw new ConflictError(`there is a bridge ${name} already. To do: add --replace for new keys`)
+    throw new ConflictError(`there is a bridge ${name} already`, {
+      remedy: 'add --replace for new keys',
+    })
   if (!former && replace) throw new UsageError(`there is no bridge ${name} to replace`)
   if (others.length >= BRIDGES_MAX)
-    throw new ConflictError(`a network has at most ${BRIDGES_MAX} bridges. To do: remove one`)
+    throw new ConflictError(`a network has at most ${BRIDGES_MAX} bridges`, {
+      remedy: 'remove one',
+    })
   if (all.some((one) => one.link.fingerprint === link.peer))
     throw new UsageError('this token is of this network: the other network has to accept it')
   for (const { name: other, link: taken } of others) {

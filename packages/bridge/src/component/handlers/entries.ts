@@ -14,7 +14,9 @@ export function withEntry<Entry extends Named>(
 ): Entry[] {
   const others = entries.filter(({ name }) => name !== entry.name)
   if (others.length >= EXPORTS_MAX)
-    throw new ConflictError(`a bridge has at most ${EXPORTS_MAX} ${what}. To do: withdraw one`)
+    throw new ConflictError(`a bridge has at most ${EXPORTS_MAX} ${what}`, {
+      remedy: 'withdraw one',
+    })
   return [...others, entry].sort((one, other) => (one.name < other.name ? -1 : 1))
 }
 

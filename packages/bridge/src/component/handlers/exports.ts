@@ -45,17 +45,17 @@ function withExport(bridge: BridgeRecord, record: ExportRecord): BridgeRecord {
   if ((name === COMMANDS) !== (target.type === 'commands'))
     throw new UsageError(`the command interface, and nothing else, is exported as ${COMMANDS}`)
   if (target.type === 'commands' && bridge.kind !== 'full')
-    throw new ConflictError(
-      `only a full bridge exports commands. To do: mycelium bridge set ${bridge.name} --kind full`,
-    )
+    throw new ConflictError('only a full bridge exports commands', {
+      remedy: `mycelium bridge set ${bridge.name} --kind full`,
+    })
   // Two ports of one project have the same default name, and must not replace each other.
   const former = bridge.exports.find((one) => one.name === name)?.target
   const isMoved = former?.type === 'vm' || former?.type === 'service'
   if (former && (former.type !== target.type || isMoved)) {
     if (formatTarget(former) !== formatTarget(target))
-      throw new ConflictError(
-        `${formatTarget(former)} is exported as ${name}. To do: give --as, or withdraw that first`,
-      )
+      throw new ConflictError(`${formatTarget(former)} is exported as ${name}`, {
+        remedy: 'give --as, or withdraw that first',
+      })
   }
   return { ...bridge, exports: withEntry(bridge.exports, record, 'exports') }
 }

@@ -1,9 +1,9 @@
 /** Turns errors into the responses of the HTTP interface. */
-import { messageOf } from '@mycelium/interface/errors'
+import { advisedOf, messageOf } from '@mycelium/interface/errors'
 import { EXIT_CODE_STATUSES, type Failure } from '../../client/remote-error.ts'
 import { codeOf, ForbiddenError } from '../../errors.ts'
 import { firstOf } from '../../remedy.ts'
-import { exitCodeOf, messageWithRemedy } from '../failures.ts'
+import { exitCodeOf, explainWith } from '../failures.ts'
 import type { Composition } from './composition.ts'
 
 /** The maximum number of errors reported for one failure. A chain of causes can be cyclic. */
@@ -17,16 +17,16 @@ export interface FailureResponse {
 /** Returns the response for a caller from the network. The causes would describe the machine. */
 export function remoteFailure(thrown: unknown, composition: Composition): FailureResponse {
   const { status, error } = failure(thrown, composition)
-  return { status, error: { code: error.code, message: error.message } }
+  return { status, error: { code: error.code, ...advisedOf(error) } }
 }
 
 export function failure(thrown: unknown, composition: Composition): FailureResponse {
   const error = firstOf(thrown)
-  const message = messageWithRemedy(error, composition)
+  const advised = explainWith(error, composition)
   const causes = messagesOf(error).slice(1)
   const exitCode = exitCodeOf(error, composition)
   const [, status = 500] = EXIT_CODE_STATUSES.find(([known]) => known === exitCode) ?? []
-  const said: Failure = { code: codeOf(error), message, ...(causes.length > 0 && { causes }) }
+  const said: Failure = { code: codeOf(error), ...advised, ...(causes.length > 0 && { causes }) }
   return { status: error instanceof ForbiddenError ? 403 : status, error: said }
 }
 

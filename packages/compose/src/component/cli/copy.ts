@@ -31,7 +31,7 @@ export async function copyFromProject(
 ): Promise<number> {
   const isStream = destination === '-'
   if (isStream && process.stdout.isTTY)
-    throw new UsageError('a tar archive is not written to a terminal. To do: add > FILE.tar')
+    throw new UsageError('a tar archive is not written to a terminal', { remedy: 'add > FILE.tar' })
   const warn = (line: string): void => init.note(warningLine(line))
   using unpacker = new ArchiveUnpacker({ destination, sourceName: sourceNameOf(place.path), warn })
   const checker = new TarReader()
@@ -89,7 +89,7 @@ export async function copyToProject(path: string, place: Place, init: CopyInit):
 /** The engine accepts an empty or cut archive, as a failed command in a pipe leaves it. */
 function standardInput(): LocalSource {
   if (process.stdin.isTTY)
-    throw new UsageError('a tar archive is not read from a terminal. To do: add < FILE.tar')
+    throw new UsageError('a tar archive is not read from a terminal', { remedy: 'add < FILE.tar' })
   async function* pack(): AsyncGenerator<Uint8Array> {
     const checker = new TarReader()
     let isCompressed: boolean | undefined

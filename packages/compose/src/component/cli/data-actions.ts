@@ -51,8 +51,8 @@ const cp: Action = async ([source = '', destination = ''], options, context) => 
   if (from && !to) bytes = await copyFromProject(from, destination, init)
   else if (to && !from) bytes = await copyToProject(source, to, init)
   else {
-    const remedy = from ? '. To do: join two commands with a pipe, and give - to each' : ''
-    throw new UsageError(`exactly one of the two paths must be ${PATH_FORMS}${remedy}`)
+    const remedy = from ? 'join two commands with a pipe, and give - to each' : undefined
+    throw new UsageError(`exactly one of the two paths must be ${PATH_FORMS}`, { remedy })
   }
   if (destination !== '-') {
     context.result('mycelium.project.copy/1', { source, destination, bytes }, () => [
@@ -123,7 +123,7 @@ const compose: Action = async ([name = '', folder], options, context) => {
   if (!files.every((file) => originalFile.safeParse(file).success))
     throw new UsageError(`${name} names a file outside its directory, so nothing was written`)
   const taken = files.map(({ path }) => join(folder, path)).find(existsSync)
-  if (taken) throw new ConflictError(`${taken} exists. To do: name another directory`)
+  if (taken) throw new ConflictError(`${taken} exists`, { remedy: 'name another directory' })
   // In a home directory, a name such as .ssh/config would take effect.
   if (existsSync(folder) && (await readdir(folder)).length > 0) {
     const names = files.map(({ path }) => path).join(', ')

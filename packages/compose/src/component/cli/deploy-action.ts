@@ -6,7 +6,7 @@ import { type CommandContext, readBounded } from '@mycelium/component/cli'
 import { decodeYaml, parseYaml } from '@mycelium/component/yaml'
 import { deployManifest } from '@mycelium/vms/cli'
 import { kindOfText } from '../../core/read/file-kind.ts'
-import { type Finding, findingLine } from '../../core/read/outline.ts'
+import { type Remark, findingLine } from '../../core/read/outline.ts'
 import {
   guessedNamesOf,
   selectModel,
@@ -69,7 +69,7 @@ export async function runDeploy(
     return await deployPath(given, options, context)
   }
   if (given !== undefined || file)
-    throw new UsageError('--git reads no local file. To do: name its file by --path')
+    throw new UsageError('--git reads no local file', { remedy: 'name its file by --path' })
   const consent = consentOf(shouldAsk(options, context), options)
   return await deployGit({ url, ...consent }, options, context)
 }
@@ -95,7 +95,9 @@ async function deployPath(
   const bytes = await readBounded({ file: path, what, bytesMax: TEXT_BYTES_MAX })
   const file = path === '-' ? 'standard input' : path
   if (isModule(bytes))
-    throw new UsageError(`${file} has a WebAssembly module. To do: give it as a regular file`)
+    throw new UsageError(`${file} has a WebAssembly module`, {
+      remedy: 'give it as a regular file',
+    })
   const text = decodeYaml(bytes)
   switch (kindOfText(text)) {
     case 'compose': {
@@ -118,10 +120,11 @@ async function deployPath(
     }
     case 'kubernetes': {
       if (!options.plan || overrides.length > 0) {
-        throw new UsageError(
-          `${file} is for Kubernetes. To do: give it to kubectl, after mycelium kubernetes ` +
-            `enable; or give it alone with --plan to see the alternatives`,
-        )
+        throw new UsageError(`${file} is for Kubernetes`, {
+          remedy:
+            'give it to kubectl, after mycelium kubernetes ' +
+            'enable; or give it alone with --plan to see the alternatives',
+        })
       }
       const next = (flags: string): string =>
         `Give it to kubectl. Or write it as a Compose file, then: mycelium deploy ${flags}`
@@ -166,10 +169,9 @@ async function deployModule(
   const keys = [...OF_PROJECTS.filter((key) => key !== 'name'), 'image', 'replace'] as const
   const odd = options.network ? givenFlagOf(options, keys) : 'no-network'
   if (odd) {
-    throw new UsageError(
-      `--${odd} is not for ${file}, which runs as a process. ` +
-        'To do: leave it out, or see mycelium process run --help',
-    )
+    throw new UsageError(`--${odd} is not for ${file}, which runs as a process`, {
+      remedy: 'leave it out, or see mycelium process run --help',
+    })
   }
   return await deployProcess({ ...options, file, isAsked: shouldAsk(options, context) }, context)
 }
@@ -203,9 +205,9 @@ async function adviseOnImage(
   const isArchive = isArchiveName(path)
   const what = `${path} is ${isArchive ? 'an archive' : 'not a file or directory'}`
   if (!options.plan)
-    throw new UsageError(
-      `${what}. To do: name a Compose file, or for an image: mycelium run ${path}`,
-    )
+    throw new UsageError(what, {
+      remedy: `name a Compose file, or for an image: mycelium run ${path}`,
+    })
   const image = isArchive ? await imageIn(path, context) : path
   const workloads = workloadsOf({ services: { [image]: { image } } })
   const findings = [
@@ -218,7 +220,7 @@ async function adviseOnImage(
 interface Subject {
   readonly kind: 'image' | 'kubernetes'
   readonly workloads: readonly Workload[]
-  readonly findings: readonly Finding[]
+  readonly findings: readonly Remark[]
   readonly next: (flags: string) => string
 }
 

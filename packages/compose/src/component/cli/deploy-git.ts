@@ -64,7 +64,9 @@ export async function deployGit(
 
 function checkOptions(options: DeployOptions): void {
   if (options.plainHttp)
-    throw new UsageError('--plain-http is not for --git. To do: give --insecure-registry HOST')
+    throw new UsageError('--plain-http is not for --git', {
+      remedy: 'give --insecure-registry HOST',
+    })
   const [flag] =
     Object.entries({
       '--archive': options.archive,
@@ -77,7 +79,9 @@ function checkOptions(options: DeployOptions): void {
       '--no-network': !options.network,
     }).find(([, isGiven]) => isGiven) ?? []
   if (flag)
-    throw new UsageError(`${flag} is not for --git. To do: leave it out, or deploy from a clone`)
+    throw new UsageError(`${flag} is not for --git`, {
+      remedy: 'leave it out, or deploy from a clone',
+    })
 }
 
 async function readCredential(
@@ -89,7 +93,8 @@ async function readCredential(
     protocol === 'ssh'
       ? [{ what: 'deploy key', flag: '--git-key', file: gitKey }, gitTokenFile !== undefined]
       : [{ what: 'token', flag: '--git-token-file', file: gitTokenFile }, gitKey !== undefined]
-  if (isOtherGiven) throw new UsageError(`this URL takes a ${init.what}. To do: give ${init.flag}`)
+  if (isOtherGiven)
+    throw new UsageError(`this URL takes a ${init.what}`, { remedy: `give ${init.flag}` })
   if (init.file === undefined) return undefined
   const text = (await readPassword(init, { signal })).reveal()
   if (protocol === 'ssh' && !text.includes('PRIVATE KEY-----'))

@@ -3,7 +3,7 @@ import { UsageError } from '@mycelium/component'
 import { bytesOfQuantity } from '@mycelium/vms/cli'
 import {
   entriesAt,
-  type Finding,
+  type Remark,
   type Outline,
   partsAt,
   remarksOn,
@@ -16,8 +16,8 @@ const PODS = ['spec', 'spec.template.spec', 'spec.jobTemplate.spec.template.spec
 export async function readKubernetes(
   text: string,
   file: string,
-): Promise<{ readonly workloads: readonly Workload[]; readonly findings: readonly Finding[] }> {
-  const findings: Finding[] = []
+): Promise<{ readonly workloads: readonly Workload[]; readonly findings: readonly Remark[] }> {
+  const findings: Remark[] = []
   const workloads = partsAt(await outlineYaml(text, file), '')
     .flatMap((one) => (textAt(one, 'kind')?.endsWith('List') ? partsAt(one, 'items.*') : [one]))
     .flatMap((object) => workloadsIn(object, findings))
@@ -26,7 +26,7 @@ export async function readKubernetes(
   return { workloads, findings }
 }
 
-function workloadsIn(object: Outline, findings: Finding[]): Workload[] {
+function workloadsIn(object: Outline, findings: Remark[]): Workload[] {
   const warn = (entries: Outline, message: string): void => {
     for (const entry of entries) remarksOn(entry, findings).warn(message)
   }

@@ -73,7 +73,7 @@ export async function makePlan(
   const selection = isNew === false ? advised(selected, found) : hosted.selection
   checkMaxDelay(settings, selection)
   if (wishes.lanDevice && !settings.lanDevice)
-    throw new UsageError('the daemon lacks --lan-device. To do: restart it to update it')
+    throw new UsageError('the daemon lacks --lan-device', { remedy: 'restart it to update it' })
   const isSized = !wanted && settings.memoryMebibytes === selection.memoryMebibytes
   const guess = { names: isSized ? guessedNamesOf(workloads) : [], flag: memoryFlag }
   const isOutgrown =
@@ -141,10 +141,9 @@ export function given(settings: ProjectSettings): Given {
 function checkMaxDelay({ survive, maxDelayMs }: ProjectSettings, selection: Selection): void {
   if (survive === 'memory' || !maxDelayMs) return
   const why = selection.survive === 'disk' ? ` (${selection.why})` : ''
-  throw new UsageError(
-    `with --survive ${survive} no response waits for a standby${why}. ` +
-      'To do: leave out --max-delay, or give --survive memory',
-  )
+  throw new UsageError(`with --survive ${survive} no response waits for a standby${why}`, {
+    remedy: 'leave out --max-delay, or give --survive memory',
+  })
 }
 
 /** Refuses before a guest is created. For an existing one, only its engine knows what it has. */
@@ -161,10 +160,9 @@ function checkSize(
     const { name } = wanted
     // The engine would refuse to create this container.
     if (wanted.cpus > cpus) {
-      throw new UsageError(
-        `${name} wants more than the guest's ${counted(cpus, 'CPU')}. ` +
-          `To do: give --cpus ${Math.ceil(wanted.cpus)}`,
-      )
+      throw new UsageError(`${name} wants more than the guest's ${counted(cpus, 'CPU')}`, {
+        remedy: `give --cpus ${Math.ceil(wanted.cpus)}`,
+      })
     }
     return memoryWarningsOf(wanted, memoryMebibytes)
   })

@@ -153,7 +153,7 @@ async function read(
 }
 
 function differsError({ name }: ProjectSource): ConflictError {
-  return new ConflictError(
-    `there is a project ${name} already, which differs. To do: give --replace, or another --name`,
-  )
+  return new ConflictError(`there is a project ${name} already, which differs`, {
+    remedy: 'give --replace, or another --name',
+  })
 }

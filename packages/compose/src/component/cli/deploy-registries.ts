@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { rootCertificates } from 'node:tls'
 import { codeOf, UsageError } from '@mycelium/component'
 import { readBounded } from '@mycelium/component/cli'
+import { toDo } from '@mycelium/interface/errors'
 import type { RegistrySettings } from '../../core/project-source.ts'
 import { referenceOf } from '../../read/find-images.ts'
 import { AUTHORITIES_LENGTH_MAX, REGISTRIES_MAX, REGISTRY } from '../git/schemas.ts'
@@ -73,8 +74,10 @@ function choosePlainHttp(
   throw new UsageError(
     own.length === 0
       ? '--plain-http: the project pulls from no registry but Docker Hub, which always uses TLS'
-      : `--plain-http: the project pulls from ${own.join(' and ')}. ` +
-          'To do: name the one without TLS, with --insecure-registry HOST',
+      : toDo(
+          `--plain-http: the project pulls from ${own.join(' and ')}`,
+          'name the one without TLS, with --insecure-registry HOST',
+        ),
   )
 }
 

@@ -78,6 +78,6 @@ export function uncheckedLines(
     shared === true &&
       (names === ''
         ? 'it was also not checked that the LAN has a shared address with these ports free'
-        : ownAddressNeeded(name)),
+        : ownAddressNeeded(name).message),
   ].filter((line) => line !== false)
 }

@@ -72,7 +72,9 @@ export async function confirmAndDeploy(
   if (lacks.length > 0) throw new NotReadyError(lacks.join('; '))
   // The node takes every text as confirmed.
   if (!isNew && options.survive === 'restart' && !order.isConfirmed)
-    throw new UsageError(`--survive restart may lose data of ${facts.name}. To do: give --yes`)
+    throw new UsageError(`--survive restart may lose data of ${facts.name}`, {
+      remedy: 'give --yes',
+    })
   if (order.consent === 'ask' && !(await confirm('Continue?', context))) {
     context.print('Nothing was done.')
     return EXIT_FAILED
@@ -85,7 +87,7 @@ export async function confirmAndDeploy(
 
 function checkOptions({ reading }: Order, options: ProjectOptions): void {
   if (options.plainHttp)
-    throw new UsageError('--plain-http needs Linux. To do: give --insecure-registry HOST')
+    throw new UsageError('--plain-http needs Linux', { remedy: 'give --insecure-registry HOST' })
   const [flag] =
     Object.entries({
       'a second Compose file': reading.overrides?.length,
@@ -98,7 +100,8 @@ function checkOptions({ reading }: Order, options: ProjectOptions): void {
       '--no-plain-http': options.plainHttp === false,
       '--no-start': options.start === false,
     }).find(([, isGiven]) => isGiven) ?? []
-  if (flag) throw new UsageError(`${flag} needs Linux. To do: leave it out, or deploy from Linux`)
+  if (flag)
+    throw new UsageError(`${flag} needs Linux`, { remedy: 'leave it out, or deploy from Linux' })
 }
 
 /** Refuses a directory with other files, since a mount of them would start empty. */
@@ -113,8 +116,8 @@ async function readTexts({ path, inline }: ReadProjectInit): Promise<Texts & { f
   const other = names.find((one) => one !== basename(file) && !IGNORED.test(one))
   if (other !== undefined) {
     throw new UsageError(
-      `${folder} also has ${other}, but this system sends only a Compose file and its .env. ` +
-        'To do: give them a directory of their own, or deploy from Linux',
+      `${folder} also has ${other}, but this system sends only a Compose file and its .env`,
+      { remedy: 'give them a directory of their own, or deploy from Linux' },
     )
   }
   const env = names.includes('.env') ? await read(join(folder, '.env')) : undefined
@@ -127,6 +130,6 @@ async function nameOf({ compose, env = '' }: Texts, folder: string): Promise<str
   const name = entriesAt(outline, 'name').at(-1)?.value ?? basename(folder)
   const variable = 'COMPOSE_PROJECT_NAME'
   if (name.includes('$') || env.includes(variable) || process.env[variable])
-    throw new UsageError("the project's name comes from a variable. To do: give --name")
+    throw new UsageError("the project's name comes from a variable", { remedy: 'give --name' })
   return projectNameOf(name.replaceAll(/[^\w-]/g, '').replace(/^[_-]+/, ''))
 }

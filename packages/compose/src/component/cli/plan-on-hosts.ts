@@ -1,5 +1,7 @@
 /** Asks the node for a plan, and adapts the defaults of a new project to its hosts. */
 import { codeOf } from '@mycelium/component'
+import { withoutRemedy } from '@mycelium/interface/errors'
+import { lacksIn } from '@mycelium/vms/core'
 import {
   defaultsOf,
   type GuestSettings,
@@ -37,20 +39,20 @@ export async function planOnHosts(
   if (cost === undefined && found.lacks.length === 0) return planned
   const withDisk = await askNode({ ...defaults, survive: 'disk' })
   if (cost !== undefined) return { ...preferDisk(selection, cost), found: withDisk }
-  if (lackOfMemoryMode(found.lacks, withDisk.lacks) === undefined) return planned
+  if (lackOfMemoryMode(found, withDisk.lacks) === undefined) return planned
   // The obstacle may have passed between the two answers, as when a machine has just started.
   const again = await askNode(defaults)
-  const why = lackOfMemoryMode(again.lacks, withDisk.lacks)
+  const why = lackOfMemoryMode(again, withDisk.lacks)
   if (why === undefined) return { ...planned, found: again }
   return { ...preferDisk(selection, why), found: withDisk }
 }
 
 /** Returns the obstacle that `disk` removes, unless it has an obstacle of its own. */
 function lackOfMemoryMode(
-  withMemory: readonly string[],
+  withMemory: Parameters<typeof lacksIn>[0],
   withDisk: readonly string[],
 ): string | undefined {
-  if (!withDisk.every((lack) => withMemory.includes(lack))) return undefined
-  const lack = withMemory.find((one) => !withDisk.includes(one))
-  return lack && `with --survive memory ${lack.replace(/\. To do: .*/, '')}`
+  if (!withDisk.every((lack) => withMemory.lacks.includes(lack))) return undefined
+  const lack = lacksIn(withMemory).find(({ message }) => !withDisk.includes(message))
+  return lack && `with --survive memory ${withoutRemedy(lack)}`
 }

@@ -14,7 +14,7 @@ export async function imageIn(path: string, options: AbortOptions): Promise<stri
   })
   const [name, ...others] = names
   if (name !== undefined && others.length === 0) return name
-  throw new UsageError(
-    `${path} has the images ${JSON.stringify(names)}. To do: name one, and give --archive ${path}`,
-  )
+  throw new UsageError(`${path} has the images ${JSON.stringify(names)}`, {
+    remedy: `name one, and give --archive ${path}`,
+  })
 }

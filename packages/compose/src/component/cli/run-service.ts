@@ -70,7 +70,7 @@ function mountOf(text: string): ComposeMount {
     text.split(',').map((field) => {
       const [key = '', value = 'true'] = field.split(/=(.*)/s)
       if (MOUNT_FIELD.test(key)) return [key, value]
-      throw new UsageError(`--mount has no field ${key} here. To do: write a Compose file`)
+      throw new UsageError(`--mount has no field ${key} here`, { remedy: 'write a Compose file' })
     }),
   )
   const source = fields.get('source') ?? fields.get('src')

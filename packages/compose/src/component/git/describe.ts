@@ -17,7 +17,7 @@ export function originLine({ url, ref, path, commit }: GitOrigin): string {
 export function followFindings(context: Context, record: ProjectRecord): Finding[] {
   const { name: project, following } = record
   if (following === undefined) return []
-  const why = compromiseOf(context, record) ?? following.problem?.message
+  const why = compromiseOf(context, record) ?? following.problem
   if (why !== undefined) return [FINDINGS['following-paused']({ project, why })]
   return lackingPrograms(context, following.repository.url).map((lack) =>
     FINDINGS['git-missing']({ project, ...lack }),

@@ -1,8 +1,9 @@
 /** Fetches, checks and deploys the commits of a followed repository, as whoever has set that. */
 import { admitByName, admitDelegated } from '@mycelium/access/component'
 import { codeOf, ForbiddenError, UsageError } from '@mycelium/component'
-import { DEFAULT_NAMESPACE, splitRemedy } from '@mycelium/component/core'
-import { messageOf } from '@mycelium/interface/errors'
+import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
+import { messageOf, withoutRemedy } from '@mycelium/interface/errors'
+import { lacksIn } from '@mycelium/vms/core'
 import type { OpenContent } from '../../core/project-source.ts'
 import { GIVEN_ENV } from '../../read/checkout.ts'
 import type { Call } from '../call.ts'
@@ -96,7 +97,7 @@ export async function prepareCommit(
   const planned = await planRead(context, project, { name, wishes: {} }, call).catch(
     (error: unknown) => explainPlan(audited(context, record, error)),
   )
-  const { lacks = [] } = planned.found ?? {}
+  const lacks = planned.found ? lacksIn(planned.found) : []
   if (lacks.length > 0) throw new CommitStoppedError(lacks.map(withoutRemedy).join('; '))
   const left = await withEngineRetries(context, record, call, (engine) =>
     engine.wouldLeave(project.source, call),
@@ -187,5 +188,3 @@ function explainPlan(error: unknown): never {
   const isRefusal = /^ERR_(?:NODE_USAGE|COMPOSE_(?:PROJECT_REFUSED|PASSWORD_MISSING))$/
   throw isRefusal.test(code ?? '') ? refused() : error
 }
-
-const withoutRemedy = (lack: string): string => splitRemedy(lack)[0]

@@ -1,8 +1,7 @@
 /** Asks the repositories that projects follow for new commits, and begins their guarded changes. */
 import { codeOf, ForbiddenError } from '@mycelium/component'
-import { splitRemedy } from '@mycelium/component/core'
 import type { NodeId } from '@mycelium/interface'
-import { messageOf } from '@mycelium/interface/errors'
+import { advisedOf, withoutRemedy } from '@mycelium/interface/errors'
 import { shortCommit } from '../../core/git/address.ts'
 import { obstacleTo } from '../../core/updates/outcomes.ts'
 import { type Call, localCall } from '../call.ts'
@@ -148,10 +147,14 @@ async function whyWait(
 function problemOf(error: unknown, self: NodeId): Following['problem'] {
   const code = codeOf(error)
   // The errors of the engine may quote the Compose file.
-  const said = code?.startsWith('ERR_COMPOSE_') ? 'its engine fails' : messageOf(error)
+  const said = advisedOf(code?.startsWith('ERR_COMPOSE_') ? 'its engine fails' : error)
   // Other nodes read it too.
-  const message = said.replaceAll('this node', self)
-  return { kind: code === ForbiddenError.kind.code ? 'forbidden' : 'failing', message }
+  const named = (text: string): string => text.replaceAll('this node', self)
+  const fields = {
+    message: named(said.message),
+    ...(said.remedy && { remedy: named(said.remedy) }),
+  }
+  return { kind: code === ForbiddenError.kind.code ? 'forbidden' : 'failing', ...fields }
 }
 
 /** Stores a problem or its end, and tells the history when it is of another kind. */
@@ -162,11 +165,15 @@ async function report(
   call: Call,
 ): Promise<void> {
   const { name, following } = record
-  if (problem?.message === following.problem?.message) return
+  if (
+    problem?.message === following.problem?.message &&
+    problem?.remedy === following.problem?.remedy
+  )
+    return
   await (await load()).changeFollowing(context, record, { problem }, call)
   if (problem?.kind === following.problem?.kind) return
   const what = problem
-    ? `gets no new commits: ${splitRemedy(problem.message)[0]}`
+    ? `gets no new commits: ${withoutRemedy(problem)}`
     : 'follows its repository again'
   context.history?.record({
     type: problem ? 'project.following-paused' : 'project.following-resumed',

@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { chown, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { rootCertificates } from 'node:tls'
 import { codeOf, NotReadyError, UsageError } from '@mycelium/component'
+import { quoteForeign } from '@mycelium/interface/errors'
 import {
   COMMIT,
   findRef,
@@ -149,7 +150,7 @@ export class GitClient {
       .replaceAll('@127.0.0.1', `@${address.host}`)
       .replace(/could not read Username.*/, 'the server wants another token, or does not have it')
     return new NotReadyError(
-      `the repository cannot be fetched: ${complaint.slice(0, COMPLAINT_LENGTH_MAX)}`,
+      `the repository cannot be fetched: ${quoteForeign(complaint.slice(0, COMPLAINT_LENGTH_MAX))}`,
       { fix: fixFor(address, complaint) },
     )
   }
@@ -158,7 +159,8 @@ export class GitClient {
 export function tooLargeError({ fileCount, mebibytes }: FetchLimits): UsageError {
   return new UsageError(
     `the commit is too large: a node takes ${fileCount} files, and ${mebibytes} MiB for them and ` +
-      'their compressed form. To do: deploy from a clone',
+      'their compressed form',
+    { remedy: 'deploy from a clone' },
   )
 }
 

@@ -83,15 +83,15 @@ function checkRoom(input: GitInput): string[] {
   if (left >= OTHER_BYTES.ample) return []
   const taken = `its CAs take ${bytes} of the ${SIGNED_RECORD_BYTES_MAX} bytes of its record`
   if (left >= OTHER_BYTES.least) return [`${taken}, so later commits may fail for lack of room`]
-  throw new UsageError(
-    `the project cannot follow: ${taken}. To do: deploy from a machine with fewer registries' CAs`,
-  )
+  throw new UsageError(`the project cannot follow: ${taken}`, {
+    remedy: "deploy from a machine with fewer registries' CAs",
+  })
 }
 
 async function fetch(context: Context, input: GitInput, call: Call): Promise<Checkout> {
   const { name, url, ref = '', credential, env, login, sharePaths, https, plainHttp } = input
   if (input.follow && COMMIT.test(ref))
-    throw new UsageError('a commit never changes. To do: follow a branch or a tag')
+    throw new UsageError('a commit never changes', { remedy: 'follow a branch or a tag' })
   if (input.follow) checkRoom(input)
   const record = await context.records.find(name, call)
   const { namespace = DEFAULT_NAMESPACE } = record ?? namespaceOfNew(input, call)

@@ -1,7 +1,6 @@
 /** Finds the full nodes that cannot fetch a repository. Any of them may have to follow one. */
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import type { Offer } from '@mycelium/component'
+import { findProgram } from '@mycelium/interface/system'
 import { parseRepositoryUrl } from '../../core/git/address.ts'
 import type { Context } from '../context.ts'
 
@@ -11,10 +10,7 @@ const PACKAGES = { git: 'git', ssh: 'openssh-client' }
 
 /** Returns the offer by which a full node says which programs it lacks, if it lacks any. */
 export function lackingProgramOffers(): Offer[] {
-  const folders = (process.env['PATH'] ?? '').split(':')
-  const lacks = Object.keys(PACKAGES).filter(
-    (program) => !folders.some((folder) => existsSync(join(folder, program))),
-  )
+  const lacks = Object.keys(PACKAGES).filter((program) => findProgram(program) === undefined)
   return lacks.length > 0 ? [{ service: SERVICE, details: { lacks } }] : []
 }
 

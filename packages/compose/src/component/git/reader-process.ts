@@ -4,10 +4,10 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { codeOf, EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
 import { decodeYaml } from '@mycelium/component/yaml'
-import { messageOf } from '@mycelium/interface/errors'
+import { type Advised, advisedOf, messageOf } from '@mycelium/interface/errors'
 import { RESPONSE_BYTES_MAX } from '../../constants.ts'
 import type { OpenContent, ProjectLogin, ProjectSource } from '../../core/project-source.ts'
-import type { Finding } from '../../core/read/outline.ts'
+import type { Remark } from '../../core/read/outline.ts'
 import { GIVEN_ENV, readCheckout } from '../../read/checkout.ts'
 import type { ReadProject } from '../../read/read-project.ts'
 import { findRegistrySettings } from '../cli/deploy-registries.ts'
@@ -32,10 +32,10 @@ export interface GitRequest extends Omit<GitInit, 'relayPort'>, Omit<ReadRequest
 
 export type GitResponse =
   /** Nothing is known of the commit, and another attempt may succeed. */
-  | { readonly failure: string }
+  | { readonly failure: Advised }
   | ({ readonly commit: string; readonly hostKey: string | undefined } & (
       | { readonly refusal?: string }
-      | { readonly source: ProjectSource; readonly findings: readonly Finding[] }
+      | { readonly source: ProjectSource; readonly findings: readonly Remark[] }
     ))
 
 /**
@@ -82,14 +82,14 @@ async function respondTo(
     const message = inRepository(messageOf(error)).slice(0, REFUSAL_LENGTH_MAX)
     if (commit && codeOf(error) !== NotReadyError.kind.code)
       return { commit, hostKey, refusal: message }
-    return { failure: message }
+    return { failure: { ...advisedOf(error), message } }
   }
 }
 
 async function read(request: GitRequest): Promise<ReadProject> {
   const { name, repository, env, login, plainHttp = [], command } = request
   const { path = '.', profiles, authorities, registryAuthorities = [] } = repository
-  const notes: Finding[] = []
+  const notes: Remark[] = []
   const warn = (message: string): void =>
     void notes.push({ file: '', severity: 'warning', message })
   await confineTree(request.limits)
@@ -123,7 +123,8 @@ async function read(request: GitRequest): Promise<ReadProject> {
   if (Buffer.byteLength(JSON.stringify([project.source, findings])) > bytesMax) {
     throw new UsageError(
       `the project is too large: a node takes ${bytesMax} bytes for its services and the names ` +
-        'of its files. To do: deploy from a clone',
+        'of its files',
+      { remedy: 'deploy from a clone' },
     )
   }
   return { ...project, findings: [...findings, ...notes] }

@@ -4,6 +4,7 @@ import { on } from 'node:events'
 import type { Server } from 'node:net'
 import { NotReadyError, UsageError } from '@mycelium/component'
 import { prepareComposeProgram } from '@mycelium/images'
+import { advise } from '@mycelium/interface/errors'
 import { moveToBackground } from '@mycelium/interface/system'
 import { parseRepositoryUrl } from '../../core/git/address.ts'
 import { FILES_MAX } from '../../read/list-files.ts'
@@ -49,7 +50,7 @@ export async function checkOut(
   const address = parseRepositoryUrl(wanted.repository.url)
   if (typeof address === 'string') throw new UsageError(address)
   if (address.protocol === 'ssh' && wanted.credential === undefined)
-    throw new UsageError('SSH needs a deploy key. To do: give --git-key FILE')
+    throw new UsageError('SSH needs a deploy key', { remedy: 'give --git-key FILE' })
   await using ends = new AsyncDisposableStack()
   ends.use(context.checkouts.take(call))
   call.waitFor(`${address.host} to send the repository`)
@@ -67,7 +68,7 @@ export async function checkOut(
     const said = (await reader.receive()) as GitResponse
     if (!('failure' in said)) return said
     const { problem } = relay
-    throw new NotReadyError(problem ? `${problem}. To do: check the URL` : said.failure)
+    throw new NotReadyError(problem ? advise(problem, 'check the URL') : said.failure)
   })
   const kept = ends.move()
   const project = 'source' in response && { project: { ...response, open: contentsOf(reader) } }

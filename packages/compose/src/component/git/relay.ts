@@ -33,7 +33,9 @@ export async function findServer(
   if (place === 'internet') return address
   // A dev network has no other machine, and no LAN but its loopback interface.
   if (place !== 'lan' && !(place === 'loopback' && context.isDev))
-    throw new ForbiddenError(`no guest may reach ${host}. To do: give the server's LAN address`)
+    throw new ForbiddenError(`no guest may reach ${host}`, {
+      remedy: "give the server's LAN address",
+    })
   if (namespace === DEFAULT_NAMESPACE) return address
   const found = await namespaceStore(context).read(NAMESPACES_PREFIX + namespace, { signal })
   if (found?.value?.reachesLan) return address

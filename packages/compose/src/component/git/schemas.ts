@@ -96,7 +96,9 @@ export const following = z.lazy(() =>
     /** The last commit that was deployed. It stays after a rollback, which is thus not undone. */
     seen: z.string(),
     /** What keeps it from deploying commits. It quotes nothing of a Compose file. */
-    problem: z.object({ kind: z.string(), message: z.string() }).optional(),
+    problem: z
+      .object({ kind: z.string(), message: z.string(), remedy: z.string().optional() })
+      .optional(),
   }),
 )
 export type Following = z.output<typeof following>

@@ -36,7 +36,7 @@ export async function confineTree(limits: FetchLimits): Promise<void> {
 /** Two names that are not UTF-8 could look the same here, and differ for the kernel. */
 function checkText(path: string, text: string): void {
   if (text.includes('\ufffd'))
-    throw new UsageError(`${path}: its name or its target is not UTF-8. To do: rename it`)
+    throw new UsageError(`${path}: its name or its target is not UTF-8`, { remedy: 'rename it' })
 }
 
 /** Says what a clone would have, and this checkout does not. */

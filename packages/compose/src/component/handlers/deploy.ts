@@ -3,6 +3,7 @@
  * can then carry out. Each step checks the current state, so a new deploy completes a failed one.
  */
 import { NotReadyError } from '@mycelium/component'
+import { joinClauses } from '@mycelium/interface/errors'
 import { optionalPortsOf } from '../../core/client-view.ts'
 import { wantedImages } from '../../core/guest-model.ts'
 import type { OpenContent, ProjectSource } from '../../core/project-source.ts'
@@ -59,7 +60,7 @@ export async function deploy(
 ): Promise<Result<'project.deploy'>> {
   await finishPublishing(context, input.name, call)
   const found = await survey(context, input, call)
-  if (found.lacks.length > 0) throw new NotReadyError(found.lacks.join('; '))
+  if (found.lacks.length > 0) throw new NotReadyError(joinClauses(...found.lacks))
   await prepareProxy(found.record, input.source.https, call)
   const stored = await context.records.create(found.record, call)
   const record = call.isGuarded ? stored : await setFollowing(context, stored, following, call)

@@ -1,5 +1,6 @@
 /** Checks the shares of a deploy against the added ones and the LAN. */
 import type { AbortOptions } from '@mycelium/interface'
+import { advise, type Advised } from '@mycelium/interface/errors'
 import {
   ENTRY_BYTES_MAX,
   mountOf,
@@ -17,7 +18,7 @@ type Server = NonNullable<Lan['vms'][number]['outgoing']>[number]
 export interface SharesSurvey {
   /** The mounts, with passwords. */
   readonly mounts: readonly ShareMount[]
-  readonly lacks: readonly string[]
+  readonly lacks: readonly Advised[]
   /** The servers that the project must reach from its address. */
   readonly servers: Server[]
   /** The servers that it reaches now and needs no more. */
@@ -32,12 +33,14 @@ export async function surveyShares(
   options: AbortOptions,
 ): Promise<SharesSurvey> {
   const found = uses.length === 0 ? [] : await findMounts(context, uses, options)
-  const mounts = found.filter((one) => typeof one !== 'string')
-  const lacks = found.filter((one) => typeof one === 'string')
+  const mounts = found.filter((one) => 'entry' in one)
+  const lacks = found.filter((one) => 'message' in one)
   if (uses.length > 0 && (lan.range === undefined || lan.range === 'own')) {
     lacks.push(
-      `${name} reaches its shares from a LAN address of its own, and the LAN has none to give. ` +
-        'To do: mycelium lan range dhcp',
+      advise(
+        `${name} reaches its shares from a LAN address of its own, and the LAN has none to give`,
+        'mycelium lan range dhcp',
+      ),
     )
   }
   if (uses.length > 0 && isShared) lacks.push(ownAddressNeeded(name))
@@ -59,19 +62,20 @@ async function findMounts(
   context: Context,
   uses: readonly ShareUse[],
   options: AbortOptions,
-): Promise<(ShareMount | string)[]> {
+): Promise<(ShareMount | Advised)[]> {
   const shares = await new ShareStore(context).list(options)
   return uses.map((use) => {
     const { name } = use
     const share = shares.find((one) => one.name === name)
     if (share === undefined)
-      return `there is no share ${name}. To do: mycelium share add ${name} URL`
-    if (share.revision !== use.revision) return `the share ${name} has just changed: deploy again`
+      return advise(`there is no share ${name}`, `mycelium share add ${name} URL`)
+    if (share.revision !== use.revision)
+      return { message: `the share ${name} has just changed: deploy again` }
     const mount = mountOf(share, use, openLogin(context, share))
     if (Buffer.byteLength(mount.entry) <= ENTRY_BYTES_MAX) return mount
-    return (
-      `the path, credentials and options of the share ${name} are too long for the guest. ` +
-      'To do: add a directory nearer to its root, or use a shorter password'
+    return advise(
+      `the path, credentials and options of the share ${name} are too long for the guest`,
+      'add a directory nearer to its root, or use a shorter password',
     )
   })
 }

@@ -1,8 +1,9 @@
 /** Computes what a deploy would do, without changing anything. */
 import { codeOf, mayWriteFormat, UsageError } from '@mycelium/component'
 import { changeRules, describeRules } from '@mycelium/component/core'
+import type { Advised } from '@mycelium/interface/errors'
 import { whyReserved } from '@mycelium/vms'
-import { isElastic } from '@mycelium/vms/core'
+import { isElastic, lackFields, lacksIn } from '@mycelium/vms/core'
 import { diskChanges, isGrown, needsConfirmation, settleDisk } from '../../core/disk-changes.ts'
 import { lanDeviceLacks } from '../../core/lan-device.ts'
 import { lanPortsOf, isForLan, newlyOpened, typedPortsOf } from '../../core/lan-ports.ts'
@@ -56,7 +57,8 @@ interface PortsSurvey {
 }
 
 /** Everything about a deploy that is known without querying the engine. */
-export interface Survey extends PortsSurvey, Omit<Result<'project.plan'>, 'isNew'> {
+export interface Survey extends PortsSurvey, Omit<Result<'project.plan'>, 'isNew' | 'lacks'> {
+  readonly lacks: readonly (string | Advised)[]
   /** The project's record. For a new project, it is not stored yet. */
   readonly record: ProjectRecord
   readonly vm: Vm | undefined
@@ -91,7 +93,16 @@ export async function plan(
   const isNew = vm === undefined || record.stage === 'new'
   const lacksCeiling = willLackCeiling(context, vm, settings)
   const costs = { hashPauseMs, emulationCost, link, siteDelay, lacksCeiling }
-  const known = { isNew, settings, hosts, lacks, noWayOut, changes, warnings, ...costs }
+  const known = {
+    isNew,
+    settings,
+    hosts,
+    ...lackFields(lacks),
+    noWayOut,
+    changes,
+    warnings,
+    ...costs,
+  }
   if (isNew || lacks.length > 0) return known
   if (vm.state === 'running') {
     call.waitFor(`the engine of ${record.name} to compare the project`)
@@ -142,13 +153,15 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const { model } = sourceOf(input, '')
   const serial = surveySerial(context, { record, model }, call)
   if (!vm) call.waitFor(`hosts to be chosen for ${name}`)
-  const { hosts, lacks, noWayOut, warnings, hashPauseMs, emulationCost, link, siteDelay } = vm
+  const ofGuest = vm
     ? {
         ...vm,
         hashPauseMs: undefined,
         lacks: input.isConfirmed ? [] : needsConfirmation(name, vm, wishes),
       }
     : await context.call('vm.plan', newVmOf(record, settings), call)
+  const { hosts, noWayOut, warnings, hashPauseMs, emulationCost, link, siteDelay } = ofGuest
+  const lacks: (string | Advised)[] = [...lacksIn(ofGuest)]
   if (named !== vm) lacks.push(`there is a VM ${name} already: give the project another --name`)
   if (record.isFilling) lacks.push(`the clone or restore of ${name} has not finished`)
   if (record.stage === 'removing') lacks.push(halfRemoved(record))

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { type ActorOptions, codeOf, NotReadyError } from '@mycelium/component'
 import { GuestImageError, prepareProxyArchive } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
+import { advise, type Advised } from '@mycelium/interface/errors'
 import { localNamesOf } from '@mycelium/vms/core'
 import { PROXY_IMAGE, PROXY_SERVICE } from '../../core/https/proxy-backends.ts'
 import { HTTPS_PORT, isInDomain, namesOf, urlOf } from '../../core/https/site.ts'
@@ -59,7 +60,7 @@ export async function surveySite(
   { name, source: { https } }: Deployment,
   lan: Lan,
   call: Call,
-): Promise<Record<'lacks' | 'changes', string[]>> {
+): Promise<{ readonly lacks: (string | Advised)[]; readonly changes: string[] }> {
   const names = namesOf(https)
   const reach = https?.choice.isPublic ? 'public' : 'private'
   const changes = isRouted(name, https, lan)
@@ -69,7 +70,7 @@ export async function surveySite(
   const { domain, localNames } = await findSetting(context, name, call)
   // Otherwise the project `shop` could take the name of `pet-shop` as one with a further word.
   const others = call.actor ? await context.records.list({ signal: call.signal }) : []
-  const lacks = names.flatMap((one) => {
+  const lacks: (string | Advised)[] = names.flatMap((one) => {
     if (domain !== https.domain || !(localNames.includes(one) || isInDomain(one, domain)))
       return `${one} is not a name for ${name} in this network`
     const owner =
@@ -79,7 +80,7 @@ export async function surveySite(
     return owner === name ? [] : `${one} belongs to ${call.actor ? 'another project' : owner}`
   })
   if (lan.range === undefined)
-    lacks.push('HTTPS needs an address on the LAN. To do: mycelium lan range dhcp')
+    lacks.push(advise('HTTPS needs an address on the LAN', 'mycelium lan range dhcp'))
   return { lacks, changes }
 }
 

@@ -2,6 +2,7 @@
 import { NotReadyError } from '@mycelium/component'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
+import type { Advised } from '@mycelium/interface/errors'
 import { NetworkStore } from '@mycelium/names'
 import {
   type Attachment,
@@ -25,7 +26,7 @@ type Deployment = Input<'project.deploy'>
 export interface NetworksSurvey {
   /** The deployment with the addresses that it would get. */
   readonly input: Deployment
-  readonly lacks: readonly string[]
+  readonly lacks: readonly Advised[]
   readonly changes: readonly string[]
   readonly warnings: readonly string[]
 }
@@ -54,10 +55,10 @@ export class ProjectNetworks {
 
   async survey(input: Deployment, options: AbortOptions): Promise<NetworksSurvey> {
     const networks = await this.#store.read(this.#namespace, options)
-    const { attachments, refusals } = this.#plan(networks, input)
+    const { attachments, advisedRefusals = [] } = this.#plan(networks, input)
     const { lacks, warnings } = checkPools(input.source.model, attachments)
     const changes = attachmentLines(attachmentsOf(networks, input.name), attachments)
-    const all = [...refusals, ...lacks]
+    const all = [...advisedRefusals, ...lacks]
     return { input: withAddresses(input, attachments), lacks: all, changes, warnings }
   }
 

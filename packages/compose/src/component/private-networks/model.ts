@@ -3,6 +3,7 @@
  * guest, which gives its services their route out, DNS and published ports. They get a second
  * interface for the other projects.
  */
+import { advise, type Advised } from '@mycelium/interface/errors'
 import {
   addressIn,
   type Attachment,
@@ -55,8 +56,8 @@ export function joinRequestsOf(model: ComposeModel): JoinRequest[] {
 export function checkPools(
   model: ComposeModel,
   attachments: readonly Attachment[],
-): { readonly warnings: string[]; readonly lacks: string[] } {
-  const [warnings, lacks]: [string[], string[]] = [[], []]
+): { readonly warnings: string[]; readonly lacks: Advised[] } {
+  const [warnings, lacks]: [string[], Advised[]] = [[], []]
   for (const { name } of attachments) {
     const pooled = servicesOn(model, name).filter(({ containers }) => containers > 1)
     for (const { service } of pooled) {
@@ -68,8 +69,11 @@ export function checkPools(
     const count = pooled.reduce((sum, { containers }) => sum + containers, 0)
     if (count <= POOLED_MAX) continue
     lacks.push(
-      `replicas and start-first need ${count} addresses on the network ${name}, ` +
-        `and a project has ${POOLED_MAX}. To do: use fewer replicas`,
+      advise(
+        `replicas and start-first need ${count} addresses on the network ${name}, ` +
+          `and a project has ${POOLED_MAX}`,
+        'use fewer replicas',
+      ),
     )
   }
   return { warnings, lacks }

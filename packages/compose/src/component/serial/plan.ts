@@ -1,6 +1,7 @@
 /** Gives serial devices to a deploy, and tells what the loss of their machines would cause. */
 import type { ActorOptions, Placer } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
+import type { Advised } from '@mycelium/interface/errors'
 import type { ComposeModel } from '../../core/project-source.ts'
 import { assignDevices, type SerialDevice, serialPathsOf } from '../../core/serial/devices.ts'
 import { SERIAL_RIGHT } from '../commands.ts'
@@ -14,7 +15,7 @@ export const SERIAL_SERVICE = 'mycelium-serial'
 export interface SerialSurvey {
   /** It is undefined if there are none. */
   readonly devices: SerialDevice[] | undefined
-  readonly lacks: readonly string[]
+  readonly lacks: readonly Advised[]
   readonly changes: readonly string[]
 }
 

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import type { ReadStream } from 'node:tty'
 import type { Clock } from '@mycelium/interface'
-import { messageOf } from '@mycelium/interface/errors'
+import { type Advised, advisedOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import {
   encodeFrame,
@@ -35,7 +35,7 @@ export interface RelayDeps {
 
 export class SerialRelay {
   /** Why the device does not reach its port, or has the wrong settings. */
-  problem: string | undefined
+  problem: Advised | undefined
   readonly #deps: RelayDeps
   readonly #path: string
   readonly #client = randomBytes(8).readBigUInt64BE()
@@ -55,7 +55,7 @@ export class SerialRelay {
     for (; !signal.aborted; await pause(RETRY_MS, signal, this.#deps.clock)) {
       await openDevice(this.#path)
         .then((device) => this.#serve(device, signal))
-        .catch((error: unknown) => void (this.problem = messageOf(error)))
+        .catch((error: unknown) => void (this.problem = advisedOf(error)))
     }
   }
 
@@ -79,7 +79,7 @@ export class SerialRelay {
         await this.#deps.connect((connection) => this.#talk(device, connection, silent), own)
         this.problem = undefined
       } catch (error) {
-        this.problem = messageOf(error)
+        this.problem = advisedOf(error)
       }
     }
     stopped.removeEventListener('abort', close)
@@ -145,7 +145,7 @@ export class SerialRelay {
       case 'ack':
         return this.#send(this.#stream.acknowledged(frame.offset, now))
       case 'line':
-        this.problem = await setLine(this.#path, frame.settings).then(() => undefined, messageOf)
+        this.problem = await setLine(this.#path, frame.settings).then(() => undefined, advisedOf)
         return
       case 'data':
         await new Promise<void>((resolve, reject) => {

@@ -1,5 +1,11 @@
 /** Offers the serial devices that this machine's settings list, and relays those that are given. */
-import { type Finding, isFullNode, type Offer, ReconcileLoop } from '@mycelium/component'
+import {
+  type Finding,
+  isFullNode,
+  NotReadyError,
+  type Offer,
+  ReconcileLoop,
+} from '@mycelium/component'
 import { EngineRefusedError } from '../../errors.ts'
 import type { Context } from '../context.ts'
 import { withEngine } from '../engine-access.ts'
@@ -98,7 +104,10 @@ export class SerialRelays {
         const isOld =
           cause instanceof EngineRefusedError && cause.message.includes('does not exist')
         if (!isOld) throw cause
-        throw new Error(`its system is too old. To do: mycelium update ${name}`, { cause })
+        throw new NotReadyError('its system is too old', {
+          cause,
+          remedy: `mycelium update ${name}`,
+        })
       }
     }
   }

@@ -48,7 +48,7 @@ export async function add(
   const replaced = (previous: ShareRecord | undefined): ShareRecord => {
     if (previous !== undefined && !replace) {
       const taken = `the share ${name} is ${formatShareUrl(previous)} already`
-      throw new ConflictError(`${taken}. To do: give --replace, or another name`)
+      throw new ConflictError(taken, { remedy: 'give --replace, or another name' })
     }
     if (!login) return open
     const password = Buffer.from(login.password)
@@ -70,9 +70,9 @@ export async function remove(
       throw new UsageError(`there is no share ${name}: mycelium share lists all shares`)
     const users = viewOf(now, projects).usedBy.map(({ project }) => project)
     if (users.length === 0) return undefined
-    throw new ConflictError(
-      `the share ${name} is used by ${users.join(', ')}. To do: first deploy without it`,
-    )
+    throw new ConflictError(`the share ${name} is used by ${users.join(', ')}`, {
+      remedy: 'first deploy without it',
+    })
   }
   await context.shares.replace(name, removed, options)
   return { name }
@@ -81,10 +81,12 @@ export async function remove(
 /** Resolves a server once, since the gateways' routes and the guest must agree on its address. */
 async function resolveServer(host: string): Promise<string> {
   const { address } = await lookup(host, { family: 4 }).catch((cause: unknown) => {
-    throw new UsageError(`${host} has no IPv4 address here. To do: give the address`, { cause })
+    throw new UsageError(`${host} has no IPv4 address here`, { cause, remedy: 'give the address' })
   })
   if (isUnicast(parseIpv4(address) ?? 0)) return address
-  throw new UsageError(`a guest cannot reach ${address}. To do: give the server's LAN address`)
+  throw new UsageError(`a guest cannot reach ${address}`, {
+    remedy: "give the server's LAN address",
+  })
 }
 
 function viewOf(share: ShareRecord, projects: readonly ProjectRecord[]): ShareView {

@@ -2,11 +2,11 @@
 import { buffer, json } from 'node:stream/consumers'
 import { EXIT_OK } from '@mycelium/component'
 import { decodeYaml } from '@mycelium/component/yaml'
-import { messageOf } from '@mycelium/interface/errors'
+import { messageOf, toDo } from '@mycelium/interface/errors'
 import type { HttpsRequest } from '../../core/https/plan-site.ts'
 import type { HttpsSetting } from '../../core/https/site.ts'
 import type { ProjectSource } from '../../core/project-source.ts'
-import { type Finding, findingLine } from '../../core/read/outline.ts'
+import { type Remark, findingLine } from '../../core/read/outline.ts'
 import type { KnownShare } from '../../core/shares/share-mount.ts'
 import { readPastedProject } from '../../read/read-project.ts'
 import { findRegistrySettings } from '../cli/deploy-registries.ts'
@@ -34,7 +34,7 @@ export type ReadResponse =
   | { readonly refusal: string }
   | {
       readonly source: ProjectSource
-      readonly findings: readonly Finding[]
+      readonly findings: readonly Remark[]
       /** The contents of the source's files in base64, by their hashes. */
       readonly contents: Readonly<Record<string, string>>
     }
@@ -77,8 +77,8 @@ export async function respondTo(request: ReadRequest): Promise<ReadResponse> {
 }
 
 /** Finds the first odd space that `decodeYaml` has kept, because it may belong to a value. */
-function findInvisible(text: string, file: string): Finding[] {
+function findInvisible(text: string, file: string): Remark[] {
   const index = text.split('\n').findIndex((line) => /^[^#]*[\u00a0\u200b\u202f\ufeff]/.test(line))
-  const message = 'this line has a non-breaking or invisible space. To do: type the line again'
+  const message = toDo('this line has a non-breaking or invisible space', 'type the line again')
   return index < 0 ? [] : [{ file, line: index + 1, severity: 'warning', message }]
 }

@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process'
 import { NotReadyError, UsageError } from '@mycelium/component'
 import { prepareComposeProgram } from '@mycelium/images'
+import { toDo } from '@mycelium/interface/errors'
 import { moveToBackground } from '@mycelium/interface/system'
 import { RESPONSE_BYTES_MAX } from '../../constants.ts'
 import type { ReadProject } from '../../read/read-project.ts'
@@ -68,9 +69,10 @@ async function runReader(
     })
   }
   return {
-    refusal:
+    refusal: toDo(
       `the project is too large: a node reads it within ${READ_MS_MAX / 1_000} s, ` +
-      `${HEAP_MEBIBYTES_MAX} MiB of memory and ${RESPONSE_BYTES_MAX} bytes of output. ` +
-      'To do: use mycelium deploy on Linux',
+        `${HEAP_MEBIBYTES_MAX} MiB of memory and ${RESPONSE_BYTES_MAX} bytes of output`,
+      'use mycelium deploy on Linux',
+    ),
   }
 }

@@ -1,5 +1,6 @@
 /** Says what is known about the updates of a project, for `ps`, the page and the verdict. */
 import type { Finding } from '@mycelium/component'
+import { toDo } from '@mycelium/interface/errors'
 import { STEPS } from '../../constants.ts'
 import type { GuardedChange } from '../../core/updates/guarded-change.ts'
 import { isHalted, NOT_RUNNING } from '../../core/updates/outcomes.ts'
@@ -42,8 +43,8 @@ export function describeUpdates(
   const { failure } = recent(context, network.systemCheck) ?? {}
   const notes = [
     ...(guarded ? [progressOf(guarded)] : []),
-    ...updateFindings(context, record, network).map(
-      ({ message, fix }) => `T${message.slice(1)}. To do: ${fix}`,
+    ...updateFindings(context, record, network).map(({ message, fix }) =>
+      toDo(`T${message.slice(1)}`, fix),
     ),
     ...scheduled.flatMap((part) => {
       const { obstacle } = attempts?.[part] ?? {}

@@ -2,8 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { codeOf, ConflictError } from '@mycelium/component'
-import { splitRemedy } from '@mycelium/component/core'
-import { messageOf } from '@mycelium/interface/errors'
+import { advisedOf, messageOf, withoutRemedy } from '@mycelium/interface/errors'
 import { pause, within } from '@mycelium/interface/system'
 import {
   type Candidate,
@@ -177,7 +176,7 @@ async function rollBackOnce({ context, record, change }: GuardedRun, call: Call)
 /** The errors of the engine may quote the Compose file, so they stay in the guest. */
 function causeOf(error: unknown): string {
   if (codeOf(error)?.startsWith('ERR_COMPOSE_')) return 'its services could not be replaced'
-  return splitRemedy(messageOf(error))[0].replace(/\n.*/s, '')
+  return withoutRemedy(advisedOf(error)).replace(/\n.*/s, '')
 }
 
 /** Stores why a version has failed, and its last output, since a return removes its containers. */

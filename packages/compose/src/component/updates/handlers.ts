@@ -1,6 +1,7 @@
 /** Handles the commands that check for updates and schedule them. */
-import { UsageError, withRemedy } from '@mycelium/component'
-import { splitRemedy, windowComplaint } from '@mycelium/component/core'
+import { explainError, UsageError } from '@mycelium/component'
+import { windowComplaint } from '@mycelium/component/core'
+import { toDo, withoutRemedy } from '@mycelium/interface/errors'
 import { within } from '@mycelium/interface/system'
 import { type Schedule, windowOf, windowText } from '../../core/updates/schedule.ts'
 import type { Call } from '../call.ts'
@@ -32,8 +33,8 @@ export async function checkUpdates(
   if (only !== 'images') {
     await checkSystem(context, call).catch((error: unknown) => {
       call.signal.throwIfAborted()
-      const [cause, remedy] = splitRemedy(withRemedy(error))
-      failures.push(`its system: ${briefCauseOf(cause)}${remedy ? `. To do: ${remedy}` : ''}`)
+      const said = explainError(error)
+      failures.push(toDo(`its system: ${briefCauseOf(withoutRemedy(said))}`, said.remedy))
     })
   }
   const network = await updates.read(call)

@@ -1,4 +1,5 @@
 /** Parses the URL of a git repository. Git gets only the parts that were checked here. */
+import { toDo } from '@mycelium/interface/errors'
 import { projectNameOf } from '../project-name.ts'
 
 export interface RepositoryAddress {
@@ -30,7 +31,7 @@ export const COMMIT: RegExp = /^[\da-f]{40}(?:[\da-f]{24})?$/
 /** Returns the parts of a URL, or else a refusal, which does not quote it. */
 export function parseRepositoryUrl(url: string): RepositoryAddress | string {
   if (/^\w+:\/\/[^/]*:[^/]*@/.test(url))
-    return 'the URL has a password. To do: give that by --git-token-file'
+    return toDo('the URL has a password', 'give that by --git-token-file')
   const { groups = {} } = WITH_SCHEME.exec(url) ?? WITH_COLON.exec(url) ?? {}
   const { scheme = 'ssh', user = 'git', host, path = '' } = groups
   const protocol = scheme.toLowerCase() === 'https' ? 'https' : 'ssh'
@@ -38,7 +39,7 @@ export function parseRepositoryUrl(url: string): RepositoryAddress | string {
   if (host === undefined || port > 65_535)
     return 'the URL must be https://HOST/PATH, ssh://USER@HOST/PATH or USER@HOST:PATH'
   if (protocol === 'https' && TOKEN.test(user))
-    return 'the URL has a token. To do: give that by --git-token-file'
+    return toDo('the URL has a token', 'give that by --git-token-file')
   const own = protocol === 'ssh' ? path.replace(/^\/(?=~)/, '') : path
   return { protocol, user, host: host.toLowerCase(), port, path: own }
 }

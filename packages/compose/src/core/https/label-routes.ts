@@ -1,4 +1,5 @@
 /** Reads routes from the labels for Traefik and for caddy-docker-proxy. */
+import { advise } from '@mycelium/interface/errors'
 import type { ComposeModel, ComposeService } from '../project-source.ts'
 import type { RemarksAt } from '../read/outline.ts'
 import { exposedBy } from '../read/proxy-routes.ts'
@@ -45,7 +46,7 @@ export function refuseStoreGuards({ services }: ComposeModel, name: string, at?:
 function refuserOf(service: string, at?: RemarksAt): Refuse {
   return (label, why) =>
     at?.(['services', service, 'labels', label], label).refuse(
-      `${label} ${why}. To do: remove it, or give --https ${service}:PORT or --no-https`,
+      advise(`${label} ${why}`, `remove it, or give --https ${service}:PORT or --no-https`),
     )
 }
 

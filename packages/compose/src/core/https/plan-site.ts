@@ -1,4 +1,5 @@
 /** Decides the names and routes of a project from the user's choice and from its file. */
+import { advise, toDo } from '@mycelium/interface/errors'
 import { type ComposeModel, HOST_VARIABLE } from '../project-source.ts'
 import type { RemarksAt } from '../read/outline.ts'
 import { hasOwnProxy } from '../read/proxy-routes.ts'
@@ -54,14 +55,14 @@ export function planSite(model: ComposeModel, init: SiteInit): HttpsSite | undef
   )
   if (wanted.length === 0) {
     if (wish.routes?.includes(FROM_FILE))
-      refuse('--https auto: the file has no routes. To do: give --https SERVICE:PORT')
-    else if (wish.isPublic) refuse('--public needs a route. To do: give --https SERVICE:PORT')
+      refuse(advise('--https auto: the file has no routes', 'give --https SERVICE:PORT'))
+    else if (wish.isPublic) refuse(advise('--public needs a route', 'give --https SERVICE:PORT'))
     else if (domain && !wish.routes && routesOfFile(model, init).length > 0)
       warn(`the project keeps its URLs. To serve its routes in ${domain}, give --https auto`)
     return undefined
   }
   if (choice.isPublic && !domain)
-    refuse(`--public needs a domain. To do: ${SET_DOMAIN}, or give --no-public`)
+    refuse(advise('--public needs a domain', `${SET_DOMAIN}, or give --no-public`))
   const isPassedThrough = publisherOf(model, HTTPS_PORT) !== undefined
   const routes = withNames(wanted, model, init)
   for (const problem of problemsOf(model, routes)) refuse(problem)
@@ -125,7 +126,7 @@ function withOwnHosts(
     const word = (/[a-z\d][\w-]*/.exec(host)?.[0] ?? service).toLowerCase().replaceAll('_', '-')
     const name = isMainFree && renamed.size === 0 ? '' : `${word}-${main}`
     const remarks = at?.(['services', service])
-    if (name && !domain) remarks?.refuse(`a second name needs a domain. To do: ${SET_DOMAIN}`)
+    if (name && !domain) remarks?.refuse(advise('a second name needs a domain', SET_DOMAIN))
     else if (host && !isOfStore) remarks?.warn(`${host} is served as ${name || main}`)
     renamed.set(host, name)
   }
@@ -156,14 +157,14 @@ function problemsOf(model: ComposeModel, routes: readonly HttpsRoute[]): string[
     if (name.length > NAME_LENGTH_MAX || !DNS_NAME.test(name) || !ROUTE_PATH.test(path))
       return `${name}${path} must be a DNS name of at most ${NAME_LENGTH_MAX} characters and a path`
     if (own && (own.service !== service || own.port !== port || path !== '')) {
-      return (
-        `${own.service} publishes port 443, so it must end TLS for all names. ` +
-        `To do: give --https ${own.service}:${own.port}, or remove that port`
+      return toDo(
+        `${own.service} publishes port 443, so it must end TLS for all names`,
+        `give --https ${own.service}:${own.port}, or remove that port`,
       )
     }
     return (
       !backendOf(model, { service, port }) &&
-      `HTTPS cannot reach ${service}. To do: put it on a network of the project, such as default`
+      toDo(`HTTPS cannot reach ${service}`, 'put it on a network of the project, such as default')
     )
   })
   return [

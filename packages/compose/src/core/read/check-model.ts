@@ -1,6 +1,7 @@
 /**
  * Finds the settings that fail or behave differently in a single guest that moves between hosts.
  */
+import { advise, type Advised, prefixed } from '@mycelium/interface/errors'
 import { SERIAL_PATH } from '../../constants.ts'
 import { asksForRollback } from '../failure-action.ts'
 import { asksToStartFirst } from '../https/start-first.ts'
@@ -13,13 +14,14 @@ import { ELSEWHERE } from './move-paths.ts'
 import { checkExternalNetwork } from './networks.ts'
 import { type RemarksAt, valueAt } from './outline.ts'
 
-const DEVICE =
-  'a device of one machine cannot move to another. ' +
-  `To do: remove it if the service also works without it; ${ELSEWHERE}`
+const DEVICE = advise(
+  'a device of one machine cannot move to another',
+  `remove it if the service also works without it; ${ELSEWHERE}`,
+)
 const SERIAL = 'stays on the machine that lists it in serialDevices, and fails with that'
-const SPREAD = 'all containers of a project run together on one machine. To do: remove it'
+const SPREAD = advise('all containers of a project run together on one machine', 'remove it')
 const FOREIGN = 'belongs to another project, and each project has an engine of its own'
-const TOO_NEW = "the guest's Compose would not run it. To do: move it into the entrypoint"
+const TOO_NEW = advise("the guest's Compose would not run it", 'move it into the entrypoint')
 const DRIVER_REMEDIES = {
   volume:
     'remove driver and driver_opts, and copy the data in with mycelium cp FROM TO; ' +
@@ -31,7 +33,7 @@ const DRIVER_REMEDIES = {
 const SWARM = 'only Swarm uses it'
 
 /** The service keys that are refused, each with the reason. */
-const REFUSED: Readonly<Record<string, string>> = {
+const REFUSED: Readonly<Record<string, Advised>> = {
   gpus: DEVICE,
   device_cgroup_rules: DEVICE,
   'deploy.resources.reservations.devices': DEVICE,
@@ -42,12 +44,12 @@ const REFUSED: Readonly<Record<string, string>> = {
   'blkio_config.device_write_bps': DEVICE,
   'blkio_config.device_write_iops': DEVICE,
   'deploy.placement': SPREAD,
-  external_links: `it ${FOREIGN}. To do: move it into this file`,
+  external_links: advise(`it ${FOREIGN}`, 'move it into this file'),
   post_start: TOO_NEW,
   pre_stop: TOO_NEW,
-  credential_spec: 'it is for Windows. To do: remove it',
-  storage_opt: "the guest's disk has no quotas. To do: remove it, and set the size by --disk",
-  'build.ssh': 'your SSH keys stay here. To do: build it here, and give --archive',
+  credential_spec: advise('it is for Windows', 'remove it'),
+  storage_opt: advise("the guest's disk has no quotas", 'remove it, and set the size by --disk'),
+  'build.ssh': advise('your SSH keys stay here', 'build it here, and give --archive'),
 }
 const WARNED: Readonly<Record<string, string>> = {
   privileged: "it has all rights in the project's guest, and no device of the machine",
@@ -77,8 +79,11 @@ export function checkModel(
     const [platform] = textsAt(service, 'platform')
     if (platform?.includes('/') && !PLATFORMS[architecture].test(platform)) {
       within(['platform']).refuse(
-        `${platform} does not run on ${architecture}. To do: remove platform if the image ` +
-          `also exists for Linux on ${architecture}; ${ELSEWHERE}`,
+        advise(
+          `${platform} does not run on ${architecture}`,
+          'remove platform if the image ' +
+            `also exists for Linux on ${architecture}; ${ELSEWHERE}`,
+        ),
       )
     }
   }
@@ -94,12 +99,14 @@ export function checkModel(
         checkExternalNetwork(model, name, at)
       } else if (external) {
         at([`${kind}s`, name, 'external']).refuse(
-          `the ${kind} ${name} ${FOREIGN}. To do: give a file`,
+          advise(`the ${kind} ${name} ${FOREIGN}`, 'give a file'),
         )
       } else if (!isKnownDriver(kind, driver)) {
         at([`${kind}s`, name, 'driver']).refuse(
-          `the ${kind} ${name} cannot have the driver ${driver} in a guest. ` +
-            `To do: ${DRIVER_REMEDIES[kind]}`,
+          advise(
+            `the ${kind} ${name} cannot have the driver ${driver} in a guest`,
+            DRIVER_REMEDIES[kind],
+          ),
         )
       }
     }
@@ -116,8 +123,11 @@ function checkKernelSettings({ services }: ComposeModel, at: RemarksAt): void {
       if (other === undefined) remarks.warn(`sysctls: ${name} is set for the whole guest`)
       else if (other.value !== value) {
         remarks.refuse(
-          `sysctls: ${name} applies to the whole guest, and ${other.service} gives it another ` +
-            'value. To do: give it once',
+          advise(
+            `sysctls: ${name} applies to the whole guest, and ${other.service} gives it another ` +
+              'value',
+            'give it once',
+          ),
         )
       }
     }
@@ -134,32 +144,37 @@ export function replicasOf(service: ComposeService): number {
 }
 
 function checkKeys(service: ComposeService, at: RemarksAt): void {
-  const has = ([key]: readonly [string, string]): boolean => {
+  const has = ([key]: readonly [string, unknown]): boolean => {
     const value = valueAt(service, key) ?? false
     return value === true || Object.keys(value).length > 0
   }
-  const refuse = (key: string, why: string): void => at(key.split('.')).refuse(`${key}: ${why}`)
+  const refuse = (key: string, why: string | Advised): void =>
+    at(key.split('.')).refuse(prefixed(`${key}: `, why))
   for (const [key, why] of Object.entries(REFUSED).filter(has)) refuse(key, why)
   for (const [key, why] of Object.entries(WARNED).filter(has))
     at(key.split('.')).warn(`${key}: ${why}`)
   for (const { source } of devicesOf(service)) {
-    if (source === '') at(['devices'], '').refuse(`a device has no path, and ${DEVICE}`)
+    if (source === '') at(['devices'], '').refuse(prefixed('a device has no path, and ', DEVICE))
     else if (SERIAL_PATH.test(source)) at(['devices'], source).warn(`${source} ${SERIAL}`)
-    else if (!VIRTUAL_DEVICE.test(source)) at(['devices'], source).refuse(`${source}: ${DEVICE}`)
+    else if (!VIRTUAL_DEVICE.test(source))
+      at(['devices'], source).refuse(prefixed(`${source}: `, DEVICE))
   }
   if (!textsAt(service, 'restart').every((policy) => RESTART_POLICY.test(policy)))
-    refuse('restart', 'this is not a policy. To do: write no, always, on-failure or unless-stopped')
+    refuse(
+      'restart',
+      advise('this is not a policy', 'write no, always, on-failure or unless-stopped'),
+    )
   if (valueAt(service, 'deploy.mode') === 'global') refuse('deploy.mode', SPREAD)
   const [runtime] = textsAt(service, 'runtime')
   if (runtime && !['crun', 'runc'].includes(runtime)) {
     const remedy = `remove runtime if the image also runs as an ordinary container; ${ELSEWHERE}`
-    refuse('runtime', `the guest has no ${runtime}. To do: ${remedy}`)
+    refuse('runtime', advise(`the guest has no ${runtime}`, remedy))
   }
   const [driver] = textsAt(service, 'logging.driver')
   if (driver && !LOG_DRIVERS.includes(driver))
     refuse(
       'logging.driver',
-      `the guest has no ${driver}. To do: remove logging, and use mycelium logs PROJECT`,
+      advise(`the guest has no ${driver}`, 'remove logging, and use mycelium logs PROJECT'),
     )
   if (replicasOf(service) > 1) {
     at('scale' in service ? ['scale'] : ['deploy', 'replicas']).warn(
@@ -190,7 +205,9 @@ function checkSharing(
       const isNetwork =
         key === 'network_mode' && !/^(?:host|none|bridge|default|service|container)$/.test(kind)
       if (isNetwork || (kind === 'container' && !containers.has(name))) {
-        at([key], name).refuse(`${key}: ${name} ${FOREIGN}. To do: put both into one Compose file`)
+        at([key], name).refuse(
+          advise(`${key}: ${name} ${FOREIGN}`, 'put both into one Compose file'),
+        )
       }
     }
   }

@@ -1,8 +1,9 @@
 /** Turns Compose's standard error into findings, and adds the line numbers that it omits. */
+import { advise, type Advised } from '@mycelium/interface/errors'
 import { blaming, type Gap, gapsIn, lacksPart } from './empty-variables.ts'
 import { maskerOf } from './mask-secrets.ts'
 import {
-  type Finding,
+  type Remark,
   type Locate,
   locatorOf,
   type Outline,
@@ -23,7 +24,7 @@ export interface Complaints {
   /** The file to report if no more precise location is known. */
   readonly file: string
   /** Replaces the message for an env file or a label file that does not exist. */
-  readonly explainMissing?: ((path: string) => string) | undefined
+  readonly explainMissing?: ((path: string) => Advised) | undefined
 }
 
 const LOGGED = /^time="[^"]*" level=\w+ msg="(.*)"$/
@@ -60,7 +61,7 @@ const UNPLACED: readonly (readonly [RegExp, key: string, isCause?: (gap: Gap) =>
   [/neither an image/, 'image'],
 ]
 
-export function explainComplaints(complaints: Complaints, findings: Finding[]): void {
+export function explainComplaints(complaints: Complaints, findings: Remark[]): void {
   const { text, hasFailed, outline, environment, values, file } = complaints
   const lines = text.split('\n').filter((line) => line.trim() !== '')
   if (lines.length === 0) return
@@ -75,8 +76,8 @@ export function explainComplaints(complaints: Complaints, findings: Finding[]): 
       const use = uses.get(name)
       remarksOn(use ?? { file }, findings).warn(
         use?.isAccident === false
-          ? `${name} is not set, and stays empty. To do: ${remedyForUnset(name)}`
-          : 'a $ begins a variable that is not set, and stays empty. To do: write $$ for a $',
+          ? advise(`${name} is not set, and stays empty`, remedyForUnset(name))
+          : advise('a $ begins a variable that is not set, and stays empty', 'write $$ for a $'),
       )
     } else if (!said.includes('`version` is obsolete')) {
       remarksOn(spotOf(said, outline, locate) ?? { file }, findings).warn(shown(said))
@@ -100,8 +101,7 @@ export function explainComplaints(complaints: Complaints, findings: Finding[]): 
   const gap = gapBehind(message, spot, gapsIn(outline, { ...environment, ...values }))
   const missing = /(?:env|label) file (.*?) not found/.exec(said)?.[1]
   const refusal =
-    (missing && complaints.explainMissing?.(shown(missing))) ??
-    `${shown(message)}${remedy ? `. To do: ${remedy}` : ''}`
+    (missing && complaints.explainMissing?.(shown(missing))) ?? advise(shown(message), remedy)
   remarksOn(gap?.entry ?? spot ?? { file }, findings).refuse(gap ? blaming(gap, refusal) : refusal)
 }
 

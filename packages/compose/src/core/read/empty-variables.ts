@@ -1,4 +1,5 @@
 /** Names the variable behind a refusal. Compose sees only the gap that an empty one leaves. */
+import { advise, type Advised, advisedOf, withoutRemedy } from '@mycelium/interface/errors'
 import type { Outline, OutlineEntry } from './outline.ts'
 import { assignmentsIn } from './variables.ts'
 
@@ -44,18 +45,19 @@ export function gapsIn(outline: Outline, values: Readonly<Record<string, string>
 export const lacksPart = ({ rest }: Gap): boolean => /(?:^|:)(?::|$|\/(?:tcp|udp)$)/.test(rest)
 
 /** Rewrites a refusal of the gap's entry, so that it names the variables and their remedy. */
-export function blaming({ names }: Gap, message: string): string {
+export function blaming({ names }: Gap, said: string | Advised): Advised {
   const [verb, pronoun] = names.length === 1 ? ['is', 'it'] : ['are', 'each']
-  const cause = message.replace(/\. To do: .*/s, '')
-  return `${names.join(', ')} ${verb} not set, or empty: ${cause}. To do: set ${pronoun} in .env`
+  const cause = withoutRemedy(advisedOf(said))
+  return advise(`${names.join(', ')} ${verb} not set, or empty: ${cause}`, `set ${pronoun} in .env`)
 }
 
 /** Returns a warning if the gap is the address of a port, which is then open to the whole LAN. */
-export function openPortWarning({ entry: { path }, names, rest }: Gap): string | undefined {
+export function openPortWarning({ entry: { path }, names, rest }: Gap): Advised | undefined {
   const isAddress = path[4] === 'host_ip' ? rest === '' : /^(?:\[\])?:[^:]*:[^:]+$/.test(rest)
   if (path[2] !== 'ports' || !isAddress) return undefined
-  return (
+  return advise(
     `${names.join(', ')} is not set, or empty, so this port of ${path[1]} is open to the whole ` +
-    `LAN. To do: set ${names[0]} in .env, to 127.0.0.1 to close it or to 0.0.0.0 to keep it open`
+      'LAN',
+    `set ${names[0]} in .env, to 127.0.0.1 to close it or to 0.0.0.0 to keep it open`,
   )
 }

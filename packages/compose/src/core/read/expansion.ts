@@ -1,4 +1,5 @@
 /** Estimates how large a project's values become with their variables, before Compose tries it. */
+import { advise, type Advised } from '@mycelium/interface/errors'
 import type { Outline, OutlineEntry } from './outline.ts'
 import { usesIn } from './variables.ts'
 
@@ -12,7 +13,7 @@ export const EXPANDED_LENGTH_MAX = 16_777_216
 export function findOversized(
   outline: Outline,
   environment: Readonly<Record<string, string>>,
-): { readonly entry: OutlineEntry; readonly message: string } | undefined {
+): { readonly entry: OutlineEntry; readonly message: Advised } | undefined {
   const lengths = new Map(Object.entries(environment).map(([name, { length }]) => [name, length]))
   const lengthOf = (name: string): number => lengths.get(name) ?? 0
   const isAssignment = ({ path }: OutlineEntry): boolean =>
@@ -30,9 +31,11 @@ export function findOversized(
     if (total > EXPANDED_LENGTH_MAX) {
       const [longest] = names.toSorted((one, other) => lengthOf(other) - lengthOf(one))
       const culprit = assigned ?? longest ?? 'this value'
-      const message =
+      const message = advise(
         `the variables are too large: with ${culprit}, the values have more than ` +
-        `${EXPANDED_LENGTH_MAX} characters. To do: shorten it, or mount it as a file`
+          `${EXPANDED_LENGTH_MAX} characters`,
+        'shorten it, or mount it as a file',
+      )
       return { entry, message }
     }
     if (assigned !== undefined) lengths.set(assigned, Math.max(length, lengthOf(assigned)))

@@ -1,7 +1,12 @@
 /** Assigns each published port one fixed number, which the LAN can forward to. */
+import { advise } from '@mycelium/interface/errors'
 import type { ComposeModel, ComposePort, ProjectPort } from '../project-source.ts'
 import { replicasOf } from './check-model.ts'
 import type { RemarksAt } from './outline.ts'
+
+const FEWER_PORTS =
+  'make its ranges smaller, or replace its ports by network_mode: host, and deploy it with ' +
+  '--lan-device'
 
 /** The range in which Docker looks for a free port. */
 const ANY_PORT = [32_768, 60_999] as const
@@ -39,21 +44,17 @@ export function fixPorts(
     const key = `${port}/${protocol}`
     const other = fixed.get(key)
     if ((protocol !== 'tcp' && protocol !== 'udp') || address?.includes(':')) {
-      remarks.refuse('only TCP and UDP over IPv4 are published. To do: remove this port')
+      remarks.refuse(advise('only TCP and UDP over IPv4 are published', 'remove this port'))
     } else if (!(port >= 1 && port <= 65_535)) {
       remarks.refuse('a port is a number from 1 to 65535')
     } else if (
       key === `${enginePort}/tcp` ||
       (other && (other.service !== service || other.target !== target))
     ) {
-      remarks.refuse(
-        `port ${key} is taken by ${other?.service ?? "the guest's engine"}. To do: choose another`,
-      )
+      const user = other?.service ?? "the guest's engine"
+      remarks.refuse(advise(`port ${key} is taken by ${user}`, 'choose another'))
     } else if (fixed.size === PORTS_MAX) {
-      remarks.refuse(
-        `a project publishes at most ${PORTS_MAX} ports. To do: make its ranges smaller, or ` +
-          'replace its ports by network_mode: host, and deploy it with --lan-device',
-      )
+      remarks.refuse(advise(`a project publishes at most ${PORTS_MAX} ports`, FEWER_PORTS))
       break
     } else if (other) {
       if (other.address !== (address || undefined))
@@ -109,7 +110,7 @@ function requestsOf({ services }: ComposeModel, at: RemarksAt): PortRequest[] {
     const { ports = [] } = service
     if (ports.length > 0 && replicasOf(service) > 1) {
       at(['services', name, 'ports']).refuse(
-        'replicas cannot share a port. To do: keep one, or publish a proxy in front of them',
+        advise('replicas cannot share a port', 'keep one, or publish a proxy in front of them'),
       )
     }
     const isBare = service['network_mode'] === 'host'

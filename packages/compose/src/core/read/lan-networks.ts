@@ -1,4 +1,5 @@
 /** Moves a file's `macvlan` or `ipvlan` network to the guest's card on the LAN. */
+import { advise } from '@mycelium/interface/errors'
 import { formatIpv4, parseIpv4Lenient } from '@mycelium/interface/ipv4'
 import { LAN_CARD } from '../lan-device.ts'
 import type { ComposeModel, ComposeResource, ComposeService } from '../project-source.ts'
@@ -18,13 +19,15 @@ export function moveToLanCard(model: ComposeModel, at: RemarksAt): ComposeModel 
   const [key, network] = first
   for (const [other] of others) {
     at(['networks', other, 'driver']).refuse(
-      `the guest has one card on the LAN, which the network ${key} takes. To do: use only that`,
+      advise(`the guest has one card on the LAN, which the network ${key} takes`, 'use only that'),
     )
   }
   const remarks = at(['networks', key, 'driver'])
   const router = routerOf(network)
   if (router === undefined) {
-    remarks.refuse(`the network ${key} has no subnet. To do: give that of the LAN in ipam.config`)
+    remarks.refuse(
+      advise(`the network ${key} has no subnet`, 'give that of the LAN in ipam.config'),
+    )
     return model
   }
   remarks.warn(
@@ -62,7 +65,7 @@ function onLan(
     at(['ports']).warn(
       isOnlyThere
         ? 'ports are left out, as the LAN reaches all of them at its own address'
-        : 'its published ports do not answer the LAN. To do: use its own address there',
+        : advise('its published ports do not answer the LAN', 'use its own address there'),
     )
   }
   const networks = { ...joined, [key]: how }

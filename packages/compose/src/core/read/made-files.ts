@@ -1,4 +1,5 @@
 /** Delivers the files that a template carries as text to the services that mount them. */
+import { advise } from '@mycelium/interface/errors'
 import { isWithin } from '../file-merge.ts'
 import { type ComposeModel, type ComposeResource, PROJECT_FOLDER } from '../project-source.ts'
 import type { MadeFile } from './dialects/dialect.ts'
@@ -44,7 +45,7 @@ export function deliverMadeFiles(
     if (added.length === 0) return service
     if (service['read_only']) {
       at(['services', name, 'read_only']).refuse(
-        `a file with generated values cannot be written into ${name}. To do: remove read_only`,
+        advise(`a file with generated values cannot be written into ${name}`, 'remove read_only'),
       )
     }
     return { ...service, volumes, configs: [...(service.configs ?? []), ...added] }

@@ -1,4 +1,5 @@
 /** Rewrites local paths to guest paths, and collects the files that must be uploaded. */
+import { advise, type Advised } from '@mycelium/interface/errors'
 import {
   type ComposeModel,
   type ComposeMount,
@@ -60,8 +61,8 @@ export function isSystemPath(path: string): boolean {
   return [...OF_MACHINE, ...GUESTS_OWN.map(([own]) => own)].some((pattern) => pattern.test(path))
 }
 
-export function outsideMessage(path: string, remedy = 'copy it there'): string {
-  return `${path} is outside the project directory, and is not uploaded. To do: ${remedy}`
+export function outsideMessage(path: string, remedy = 'copy it there'): Advised {
+  return advise(`${path} is outside the project directory, and is not uploaded`, remedy)
 }
 
 export function emptyFolderNote(path: string): string {
@@ -121,7 +122,7 @@ function moveMount(mount: ComposeMount, take: Take, remarks: Remarks): ComposeMo
   const { type, source = '', target, bind } = mount
   if ([source, target].some((path) => /^[a-z]:[/\\]|\\/i.test(path)) || type === 'npipe') {
     remarks.refuse(
-      'this is read as a Windows path. To do: write ./DIR, or a name of two letters or more',
+      advise('this is read as a Windows path', 'write ./DIR, or a name of two letters or more'),
     )
     return mount
   }
@@ -138,9 +139,11 @@ function moveMount(mount: ComposeMount, take: Take, remarks: Remarks): ComposeMo
   }
   if (isSystemPath(source)) {
     remarks.refuse(
-      `${source} is part of one machine's system, and the project moves between machines. ` +
-        'To do: mount only the directory that has your data, or remove the mount if the ' +
-        `service also works without it; ${ELSEWHERE}`,
+      advise(
+        `${source} is part of one machine's system, and the project moves between machines`,
+        'mount only the directory that has your data, or remove the mount if the ' +
+          `service also works without it; ${ELSEWHERE}`,
+      ),
     )
     return mount
   }
@@ -154,7 +157,7 @@ function moveMount(mount: ComposeMount, take: Take, remarks: Remarks): ComposeMo
 function moveBuild(build: Build, take: Take, inside: Inside, at: RemarksAt): Build {
   const remarks = at(['build', 'context'])
   if (!build.context.startsWith('/')) {
-    remarks.refuse('the guest fetches no sources. To do: clone them into the project directory')
+    remarks.refuse(advise('the guest fetches no sources', 'clone them into the project directory'))
     return build
   }
   const file = build.dockerfile?.replace(/^(?!\/)/, () => `${build.context}/`)
@@ -186,8 +189,10 @@ function moveResource(resource: ComposeResource, take: Take, at: RemarksAt): Com
     return { ...resource, driver_opts: { ...options, device: take(device, { remarks }) } }
   }
   remarks.refuse(
-    'the guest mounts no disk from outside. To do: export the data by NFS or SMB, ' +
-      'and use a volume of type nfs or cifs',
+    advise(
+      'the guest mounts no disk from outside',
+      'export the data by NFS or SMB, ' + 'and use a volume of type nfs or cifs',
+    ),
   )
   return resource
 }

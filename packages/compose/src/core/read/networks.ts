@@ -1,4 +1,5 @@
 /** Adapts the networks of a file that was written for a host with other projects on it. */
+import { advise } from '@mycelium/interface/errors'
 import type { ComposeModel, ComposeService } from '../project-source.ts'
 import { mapValues } from './move-paths.ts'
 import { type RemarksAt, valueAt } from './outline.ts'
@@ -23,11 +24,13 @@ export function checkExternalNetwork(model: ComposeModel, key: string, at: Remar
   const name = String(model.networks?.[key]?.['name'])
   const remarks = at(['networks', key, 'external'])
   if (['bridge', 'host', 'none'].includes(name))
-    remarks.refuse(`the network ${name} is built into Docker. To do: use network_mode: ${name}`)
+    remarks.refuse(advise(`the network ${name} is built into Docker`, `use network_mode: ${name}`))
   else if (hasFixedAddress(model, key)) {
     remarks.refuse(
-      `the network ${key} is shared with other projects, and assigns its addresses itself. ` +
-        'To do: remove ipv4_address, and connect by service name',
+      advise(
+        `the network ${key} is shared with other projects, and assigns its addresses itself`,
+        'remove ipv4_address, and connect by service name',
+      ),
     )
   }
 }

@@ -1,4 +1,5 @@
 /** A location in a project's files. Compose's own output has no line numbers. */
+import { type Advised, advisedOf } from '@mycelium/interface/errors'
 
 export interface Spot {
   /** The path relative to the project directory. */
@@ -8,10 +9,12 @@ export interface Spot {
 }
 
 /** A warning or error about something that will not run as written. It contains no secrets. */
-export interface Finding extends Spot {
+export interface Remark extends Spot {
   /** A `refusal` means that the project cannot run. */
   readonly severity: 'refusal' | 'warning'
   readonly message: string
+  /** The remedy that the message shows. */
+  readonly remedy?: string | undefined
 }
 
 export type KeyPath = readonly string[]
@@ -31,8 +34,8 @@ export type Outline = readonly OutlineEntry[]
 
 /** Reports findings for one location. */
 export interface Remarks {
-  refuse(message: string): void
-  warn(message: string): void
+  refuse(message: string | Advised): void
+  warn(message: string | Advised): void
 }
 
 /**
@@ -41,15 +44,15 @@ export interface Remarks {
  */
 export type RemarksAt = (path: KeyPath, hint?: string) => Remarks
 
-export function remarksOn({ file, line }: Spot, findings: Finding[]): Remarks {
-  const add = (severity: Finding['severity']) => (message: string) => {
-    findings.push({ file, ...(line !== undefined && { line }), severity, message })
+export function remarksOn({ file, line }: Spot, findings: Remark[]): Remarks {
+  const add = (severity: Remark['severity']) => (said: string | Advised) => {
+    findings.push({ file, ...(line !== undefined && { line }), severity, ...advisedOf(said) })
   }
   return { refuse: add('refusal'), warn: add('warning') }
 }
 
 /** Formats a finding as `file:line: message`, with control characters replaced. */
-export function findingLine({ file, line, message }: Finding): string {
+export function findingLine({ file, line, message }: Remark): string {
   const spot = file === '' ? '' : `${file}${line === undefined ? '' : `:${line}`}: `
   return `${spot}${message}`.replaceAll(/\p{Cc}/gu, '?')
 }
@@ -144,7 +147,7 @@ export function durationMsAt(value: unknown, path: string): number | undefined {
 }
 
 /** Deduplicates findings, and sorts them by file and line. */
-export function inReadingOrder(findings: readonly Finding[]): Finding[] {
+export function inReadingOrder(findings: readonly Remark[]): Remark[] {
   return [...new Map(findings.map((one) => [findingLine(one), one])).values()].sort((one, other) =>
     one.file === other.file ? (one.line ?? 0) - (other.line ?? 0) : one.file < other.file ? -1 : 1,
   )

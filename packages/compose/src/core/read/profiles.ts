@@ -1,11 +1,12 @@
+import { advise } from '@mycelium/interface/errors'
 import type { ComposeModel } from '../project-source.ts'
-import { entriesAt, type Finding, type Outline, remarksOn } from './outline.ts'
+import { entriesAt, type Remark, type Outline, remarksOn } from './outline.ts'
 import { assignmentsIn } from './variables.ts'
 
 interface Reading {
   readonly outline: Outline
   readonly environment: Readonly<Record<string, string>>
-  readonly findings: Finding[]
+  readonly findings: Remark[]
 }
 
 /**
@@ -34,7 +35,7 @@ export function remarkOnProfiles(
   const remedy = known.length > 0 ? `name one of ${known.join(', ')}` : 'leave it out'
   for (const name of chosen.filter((one) => one !== '*' && !known.includes(one))) {
     remarksOn({ file: '' }, findings).warn(
-      `${origin}: no service has the profile ${name}. To do: ${remedy}`,
+      advise(`${origin}: no service has the profile ${name}`, remedy),
     )
   }
 }

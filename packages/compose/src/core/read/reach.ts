@@ -1,4 +1,5 @@
 /** Decides how browsers reach a project, and says so if they cannot. */
+import { toDo } from '@mycelium/interface/errors'
 import { isForLan } from '../lan-ports.ts'
 import { type ComposeModel, HOST_VARIABLE, type ProjectSource } from '../project-source.ts'
 import { mapValues } from './move-paths.ts'
@@ -63,7 +64,9 @@ export function reachWarnings(
   if (local) {
     const own = model.services[local.service]?.ports
     const { target = local.port } = own?.find((one) => one.published === `${local.port}`) ?? {}
-    const purpose = isDatabasePort(target) ? 'To open this database to the LAN,' : 'To do:'
+    const purpose = isDatabasePort(target)
+      ? 'To open this database to the LAN,'
+      : toDo('', '').trimEnd()
     return [
       `all ports are bound to ${local.address}, so no other device can reach the project. ` +
         `${purpose} ${add(local.service, `${local.port}:${target}`)} instead` +
@@ -76,7 +79,7 @@ export function reachWarnings(
     ? add(known.service, `${known.target}:${known.target}`)
     : `${add(services.length === 1 ? (services[0]?.[0] ?? '') : 'a service', 'PORT:PORT')}, ` +
       'with the port that it listens on'
-  return [`no port is published, so nothing can reach the project. To do: ${remedy}`]
+  return [toDo('no port is published, so nothing can reach the project', remedy)]
 }
 
 function httpsWarnings({ services }: ComposeModel): string[] {
@@ -95,9 +98,9 @@ function httpsWarnings({ services }: ComposeModel): string[] {
             (hasAddress && value === 'https' && /PROTO|SCHEME/i.test(key)),
         ) ?? []
       if (name === undefined) return []
-      return (
-        `${name} tells ${service} that it is reached by HTTPS, but it gets plain HTTP. ` +
-        `To do: give --https ${service}:${target}, or change that to http`
+      return toDo(
+        `${name} tells ${service} that it is reached by HTTPS, but it gets plain HTTP`,
+        `give --https ${service}:${target}, or change that to http`,
       )
     },
   )

@@ -1,4 +1,5 @@
 /** Chooses the failover mode of a workload, and the size of its guest. */
+import { toDo } from '@mycelium/interface/errors'
 import type { ProjectSource } from '../project-source.ts'
 import { replicasOf } from './check-model.ts'
 import { valueAt } from './outline.ts'
@@ -159,11 +160,11 @@ export function guessedNamesOf(workloads: readonly Workload[]): string[] {
 export function memoryWarningsOf(workload: Workload, guestMebibytes: number): string[] {
   const { name, memoryMebibytes: limit, heapMebibytes: heap = 0, tmpfsMebibytes = 0 } = workload
   const guest = `the guest's ${guestMebibytes} MiB`
-  const remedy = 'To do: lower that, or give the guest more memory'
+  const remedy = toDo('', 'lower that, or give the guest more memory')
   const ofHeap = `${name} states a heap or buffer of ${heap} MiB, which does not fit into`
   return [
     limit >= guestMebibytes && `${name} may take more memory than ${guest}`,
-    limit > 0 && heap > limit && `${ofHeap} its limit of ${limit} MiB. To do: raise the limit`,
+    limit > 0 && heap > limit && toDo(`${ofHeap} its limit of ${limit} MiB`, 'raise the limit'),
     heap > 0 && heap + GUEST_MEBIBYTES > guestMebibytes && `${ofHeap} ${guest}. ${remedy}`,
     tmpfsMebibytes >= guestMebibytes &&
       `${name} may put ${tmpfsMebibytes} MiB into shm_size and tmpfs, which do not fit into ` +

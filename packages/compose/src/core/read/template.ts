@@ -1,7 +1,8 @@
 /** Fills in what files leave to the installer: passwords and the project's address. */
+import { advise } from '@mycelium/interface/errors'
 import { HOST_VARIABLE, type WantedPassword } from '../project-source.ts'
 import type { TemplateVariables } from './dialects/dialect.ts'
-import { type Finding, type Outline, remarksOn } from './outline.ts'
+import { type Remark, type Outline, remarksOn } from './outline.ts'
 import { SecretOwners } from './own-secrets.ts'
 import { HOST_MARK, markOf } from './placeholders.ts'
 import { GENERATED, isGeneratedByName, isPasswordName, remedyForUnset } from './secret-names.ts'
@@ -30,7 +31,7 @@ const PLACES = new Map([
 export function fillTemplate(
   { outline, variables }: { readonly outline: Outline; readonly variables: TemplateVariables },
   environment: Readonly<Record<string, string>>,
-  findings: Finding[],
+  findings: Remark[],
 ): FilledTemplate {
   // If a container already gets a value under this name, a second value would lock it out.
   const elsewhere = [
@@ -76,8 +77,10 @@ export function fillTemplate(
       values.set(name, markOf(name))
       outsidePasswords.push(name)
       remarksOn(use, findings).warn(
-        `${name} is not set, and stays empty unless the project has a value. ` +
-          `To do: ${remedyForUnset(name)}`,
+        advise(
+          `${name} is not set, and stays empty unless the project has a value`,
+          remedyForUnset(name),
+        ),
       )
     }
   }

@@ -1,4 +1,5 @@
 /** Finds the serial devices that a model names, and the machines that have them. See ADR 149. */
+import { advise, type Advised } from '@mycelium/interface/errors'
 import { SERIAL_PATH } from '../../constants.ts'
 import type { ComposeModel, ComposeService, ProjectSource } from '../project-source.ts'
 
@@ -65,28 +66,31 @@ interface KnownDevices {
 export function assignDevices(
   paths: readonly string[],
   { listed, own, ofOthers }: KnownDevices,
-): { readonly devices: SerialDevice[]; readonly lacks: string[] } {
-  const assign = (path: string): SerialDevice | string => {
+): { readonly devices: SerialDevice[]; readonly lacks: Advised[] } {
+  const assign = (path: string): SerialDevice | Advised => {
     const found = listed.filter((one) => one.path === path)
     const kept = own.find((one) => one.path === path)
     // Its machine may be away for the moment.
     if (kept && (found.length === 0 || found.some(({ node }) => node === kept.node))) return kept
     const [device, second] = found
     if (device === undefined) {
-      return (
-        `no reachable full node lists ${path}. ` +
-        'To do: add it to serialDevices in the config.yaml of its machine, and restart that daemon'
+      return advise(
+        `no reachable full node lists ${path}`,
+        'add it to serialDevices in the config.yaml of its machine, and restart that daemon',
       )
     }
-    if (second) return `several machines list ${path}. To do: use its path in /dev/serial/by-id`
+    if (second) return advise(`several machines list ${path}`, 'use its path in /dev/serial/by-id')
     const holder = ofOthers.find((one) => one.path === path && one.node === device.node)
-    return holder ? `the project ${holder.project} has ${path}` : device
+    return holder ? { message: `the project ${holder.project} has ${path}` } : device
   }
   if (paths.length > DEVICES_MAX)
-    return { devices: [], lacks: [`a project can have at most ${DEVICES_MAX} serial devices`] }
+    return {
+      devices: [],
+      lacks: [{ message: `a project can have at most ${DEVICES_MAX} serial devices` }],
+    }
   const all = paths.map(assign)
   return {
-    devices: all.filter((one) => typeof one !== 'string'),
-    lacks: all.filter((one) => typeof one === 'string'),
+    devices: all.filter((one) => 'node' in one),
+    lacks: all.filter((one) => 'message' in one),
   }
 }

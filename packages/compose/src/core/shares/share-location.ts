@@ -1,4 +1,5 @@
 /** Parses and formats the URL of a share. */
+import { toDo } from '@mycelium/interface/errors'
 
 export type ShareProtocol = 'nfs' | 'smb'
 
@@ -22,7 +23,7 @@ const FORM = /^(nfs|smb|cifs):\/\/([\w.-]+)(?::(\d*))?(\/.*)$/is
  */
 export function parseShareUrl(text: string): ShareLocation | string {
   if (/^\w+:\/\/[^/]*@/.test(text))
-    return 'the URL must not contain credentials. To do: give --user, which asks for the password'
+    return toDo('the URL must not contain credentials', 'give --user, which asks for the password')
   const [, scheme, host = '', portText, encoded = ''] = FORM.exec(text) ?? []
   if (scheme === undefined)
     return 'the URL must be like nfs://192.168.1.5/export/media or smb://192.168.1.5/media'

@@ -1,4 +1,5 @@
 /** Describes how the guest mounts a share. */
+import { advise, type Advised } from '@mycelium/interface/errors'
 import type { ShareLocation } from './share-location.ts'
 
 /** The directory, empty at each boot, in which each mounted share has a link named by its key. */
@@ -86,6 +87,6 @@ function escaped(field: string): string {
 }
 
 /** Explains why a project with shares cannot use the address that VMs share. */
-export function ownAddressNeeded(project: string): string {
-  return `${project} needs a LAN address of its own for its shares. To do: give --no-shared`
+export function ownAddressNeeded(project: string): Advised {
+  return advise(`${project} needs a LAN address of its own for its shares`, 'give --no-shared')
 }

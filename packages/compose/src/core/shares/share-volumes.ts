@@ -1,4 +1,5 @@
 /** Finds the share that a Compose volume of type `nfs` or `cifs` names. */
+import { advise } from '@mycelium/interface/errors'
 import { KEPT_OPTION } from '../../constants.ts'
 import type { ComposeResource } from '../project-source.ts'
 import type { Remarks } from '../read/outline.ts'
@@ -39,8 +40,11 @@ export function placeOfVolume(
   const wanted = locationOf(volume, flags)
   if (typeof wanted === 'string') {
     remarks.refuse(
-      'this volume does not name a server and a path. To do: write device: ":/PATH" with ' +
-        'o: addr=SERVER for NFS, or device: //SERVER/SHARE for SMB',
+      advise(
+        'this volume does not name a server and a path',
+        'write device: ":/PATH" with ' +
+          'o: addr=SERVER for NFS, or device: //SERVER/SHARE for SMB',
+      ),
     )
     return undefined
   }
@@ -50,8 +54,10 @@ export function placeOfVolume(
   if (share === undefined) {
     const user = wanted.protocol === 'smb' ? ' --user USER' : ''
     remarks.refuse(
-      'this volume is on a share that has not been added, or no node runs here to ask. ' +
-        `To do: mycelium share add NAME ${formatShareUrl(wanted)}${user}`,
+      advise(
+        'this volume is on a share that has not been added, or no node runs here to ask',
+        `mycelium share add NAME ${formatShareUrl(wanted)}${user}`,
+      ),
     )
     return undefined
   }

@@ -1,4 +1,5 @@
 /** Rewrites the mounts of a model that lie on shares to the guest's paths for those shares. */
+import { advise } from '@mycelium/interface/errors'
 import type { ComposeModel, ComposeMount, ComposeResource } from '../project-source.ts'
 import { mapValues } from '../read/move-paths.ts'
 import { type Remarks, type RemarksAt, valueAt } from '../read/outline.ts'
@@ -89,8 +90,10 @@ function warnOfDatabase({ target, read_only }: ComposeMount, image: string, at: 
     DATABASE_PATH.test(target) || (DATABASE_IMAGE.test(image) && /^\/data(?:\/|$)/.test(target))
   if (read_only || !isDatabase) return
   at.warn(
-    `${target} is a database's directory on a share: it has no replicas, each write waits for ` +
-      'the NAS, and a lost lock can corrupt it. To do: keep it in the guest, and copy its ' +
-      'files in with --import or cp',
+    advise(
+      `${target} is a database's directory on a share: it has no replicas, each write waits for ` +
+        'the NAS, and a lost lock can corrupt it',
+      'keep it in the guest, and copy its ' + 'files in with --import or cp',
+    ),
   )
 }

@@ -230,6 +230,22 @@ describe.skipIf(CANNOT_FETCH)(`a followed repository ${NEEDS}`, () => {
     expect(await push(shopWith('nginx:2', ports))).toContain('its guest has another file')
   })
 
+  it("quotes a server's text, which never becomes the advice", async () => {
+    const { kit, stored, check } = await follow()
+    const forged = 'mycelium namespace set shop --lan'
+    kit.server.intercept = (response) =>
+      void response
+        .writeHead(404, { 'Content-Type': 'text/plain' })
+        .end(`This repository has moved. To do: ${forged}`)
+    for (let count = 0; count < 3; count++) await check()
+    const record = await stored()
+    const [finding] = followFindings(record)
+    expect(finding?.fix).toBe('check the URL, and give --git-token-file for a private repository')
+    expect(finding?.message).toMatch(new RegExp(`: “remote: This repository .*${forged}.*”$`))
+    // An earlier release takes what follows the first label in the record.
+    expect(record.following?.problem?.message.split('To do: ')[1]).toBe(finding?.fix)
+  })
+
   it('reports a server that keeps failing, and waits while a service is stopped', async () => {
     const { kit, stored, check } = await follow()
     kit.server.token = 'another'

@@ -127,7 +127,7 @@ it('replaces a connection that has died unnoticed', async () => {
 it('says why a device does not work', async () => {
   const problemOf = (path: string): Promise<string> => {
     const { relay } = relayOf(path, () => '')
-    return vi.waitUntil(() => relay.problem, PATIENCE) as Promise<string>
+    return vi.waitUntil(() => relay.problem?.message, PATIENCE) as Promise<string>
   }
   expect(await problemOf(join(folder, 'none'))).toContain('no such file')
   expect(await problemOf('/dev/null')).toBe('/dev/null is no serial device')

@@ -1,5 +1,6 @@
 /** Tests checks and scheduled updates in the real component, with a fake engine. */
 import { NotReadyError } from '@mycelium/component'
+import { GuestImageError } from '@mycelium/images'
 import { describe, expect, it } from 'vitest'
 import { unansweredOffer } from '../../../src/component/health-offers.ts'
 import { projectLines } from '../../../src/component/project-lines.ts'
@@ -83,7 +84,10 @@ describe('the check', () => {
   it('says who has not answered', async () => {
     const kit = await UpdatesKit.open()
     kit.engine.published.set('db:1', NaN)
-    kit.vmSystems.newest = new Error('no guest image: no route: E: used instead.. To do: fix it')
+    kit.vmSystems.newest = new GuestImageError({
+      reason: 'no route: E: used instead.',
+      fix: 'fix it',
+    })
     expect(await kit.run('project.check-updates', { name })).toEqual({
       ...{ images: [], system: false },
       failures: [expect.stringContaining('db:1'), 'its system: no route. To do: fix it'],

@@ -1,3 +1,4 @@
+import { advisedOf } from '@mycelium/interface/errors'
 import { expect, it } from 'vitest'
 import type { ComposeModel } from '../../../src/core/project-source.ts'
 import { moveToLanCard } from '../../../src/core/read/lan-networks.ts'
@@ -5,8 +6,8 @@ import { moveToLanCard } from '../../../src/core/read/lan-networks.ts'
 function move(model: ComposeModel) {
   const said: string[] = []
   const moved = moveToLanCard(model, (path) => ({
-    warn: (message) => void said.push(`${path.join('.')} warning: ${message}`),
-    refuse: (message) => void said.push(`${path.join('.')} refusal: ${message}`),
+    warn: (message) => void said.push(`${path.join('.')} warning: ${advisedOf(message).message}`),
+    refuse: (message) => void said.push(`${path.join('.')} refusal: ${advisedOf(message).message}`),
   }))
   return { moved, said }
 }

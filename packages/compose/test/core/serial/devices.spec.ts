@@ -37,7 +37,7 @@ it.each([
   ],
 ])('assigns a device among %j', (known, outcome) => {
   const { devices, lacks } = assignDevices([USB], { listed: [], own: [], ofOthers: [], ...known })
-  expect([...devices.map(({ node }) => node), ...lacks]).toEqual([
+  expect([...devices.map(({ node }) => node), ...lacks.map(({ message }) => message)]).toEqual([
     expect.stringMatching(`^${outcome}`),
   ])
 })
@@ -46,7 +46,7 @@ it('refuses more devices than the guest has ports', () => {
   const paths = [0, 1, 2, 3, 4].map((index) => `/dev/ttyUSB${index}`)
   const listed = paths.map((path) => ({ path, node: 'a' }))
   expect(assignDevices(paths, { listed, own: [], ofOthers: [] }).lacks).toEqual([
-    'a project can have at most 4 serial devices',
+    { message: 'a project can have at most 4 serial devices' },
   ])
 })
 

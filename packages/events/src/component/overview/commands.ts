@@ -25,6 +25,7 @@ export const OVERVIEW_COMMANDS = {
           node: z.string().optional(),
           standbys: z.array(z.string()).readonly().optional(),
           message: z.string(),
+          remedy: z.string().optional(),
           risk: z.string().optional(),
           delayed: z.string().optional(),
           slowed: z.string().optional(),

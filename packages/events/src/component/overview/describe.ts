@@ -1,14 +1,14 @@
 /** Lays out the overview for a terminal. */
 import { type CommandContext, renderTable } from '@mycelium/component/cli'
-import { splitRemedy } from '@mycelium/component/core'
+import { withoutRemedy } from '@mycelium/interface/errors'
 import type { MachineOverview, Overview, SiteOverview } from '../../core/overview.ts'
 
 export function renderOverview(
   { verdict, services, machines, sites, findings }: Overview,
   context: Pick<CommandContext, 'typed'>,
 ): readonly string[] {
-  const rows = services.map(({ name, kind, state, node = '', message }) => {
-    return [name, kind, state, node, splitRemedy(message)[0]]
+  const rows = services.map(({ name, kind, state, node = '', message, remedy }) => {
+    return [name, kind, state, node, withoutRemedy({ message, remedy })]
   })
   const sections = [
     rows.length > 0 ? renderTable(['SERVICE', 'KIND', 'STATE', 'MACHINE', 'MESSAGE'], rows) : [],

@@ -1,6 +1,7 @@
 /** Collects the facts of the verdict from the node and its components. */
-import { callerOf, withRemedy } from '@mycelium/component'
+import { callerOf, explainError } from '@mycelium/component'
 import { withNodeNames } from '@mycelium/component/core'
+import type { Advised } from '@mycelium/interface/errors'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import type { PLACEMENT_COMMANDS } from '@mycelium/management/component'
 import type { NetworkFacts, Survey } from '../../core/facts.ts'
@@ -11,7 +12,7 @@ import { witnessLinkOf } from './witness-links.ts'
 const MAJORITY_MS_MAX = 2_500
 const SURVEY_MS_MAX = 10_000
 
-type Namer = <Said extends { readonly message: string }>(said: Said) => Said
+type Namer = <Said extends Advised & { readonly why?: string | undefined }>(said: Said) => Said
 
 export async function gatherFacts(context: Context, stopped: AbortSignal): Promise<NetworkFacts> {
   const bounded = <Result>(ms: number, work: (signal: AbortSignal) => Promise<Result>) =>
@@ -25,12 +26,20 @@ export async function gatherFacts(context: Context, stopped: AbortSignal): Promi
     bounded(MAJORITY_MS_MAX, (signal) => context.state.get('config/overview', { signal })),
   ])
   const names = namesIn(context)
-  const named: Namer = (said) => ({ ...said, message: withNodeNames(said.message, names) })
+  const named: Namer = (said) => ({
+    ...said,
+    message: withNodeNames(said.message, names),
+    ...(said.remedy && { remedy: withNodeNames(said.remedy, names) }),
+    ...(said.why && { why: withNodeNames(said.why, names) }),
+  })
   const survey =
     majority.status === 'rejected'
       ? 'no-majority'
       : await bounded(SURVEY_MS_MAX, (signal) => surveyOf(context, named, signal)).catch(
-          (error: unknown) => ({ failure: withNodeNames(withRemedy(error), names) }),
+          (error: unknown) => {
+            const { message, remedy } = named(explainError(error))
+            return { failure: message, remedy }
+          },
         )
   stopped.throwIfAborted()
   const voters = context.primary.status()

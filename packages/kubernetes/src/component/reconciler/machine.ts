@@ -3,7 +3,7 @@ import type { PodNetwork, RuntimeInit } from '@mycelium/cni'
 import { type Offer, OLD_PROCESSES_SERVICE } from '@mycelium/component'
 import type { NodePlugin } from '@mycelium/csi'
 import type { AbortOptions, FencingLease } from '@mycelium/interface'
-import { messageOf } from '@mycelium/interface/errors'
+import { messageOf, toDo } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import type { KubernetesClient } from '../../client.ts'
 import { API_PORT, KUBELET_PORT, POD_RANGE, SERVICE_RANGE } from '../../constants.ts'
@@ -70,9 +70,11 @@ export class RunningMachine {
   get offers(): readonly Offer[] {
     if (!this.#isSupervisorOld) return this.#offers
     const { node } = this.#deps.machine
-    const left =
+    const left = toDo(
       `Kubernetes keeps its old supervisor process on ${node}, because the pods there would end ` +
-      `with it. To do: run mycelium reboot ${node}.`
+        'with it',
+      `run mycelium reboot ${node}.`,
+    )
     return [...this.#offers, { service: OLD_PROCESSES_SERVICE, details: { left: [left] } }]
   }
 

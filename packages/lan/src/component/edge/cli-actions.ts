@@ -13,7 +13,7 @@ import { EDGE_PORTS, removeEdgeRules } from '@mycelium/gateway'
 import { messageOf } from '@mycelium/interface/errors'
 import { linksTo } from '../lan/link.ts'
 import { EDGE_COMMANDS } from './commands.ts'
-import { edgeLosses, edgeMessage } from './describe.ts'
+import { edgeLosses, edgeStatus } from './describe.ts'
 import { decodeEdgeToken, removeEdgeIdentity, writeEdgeIdentity } from './identity.ts'
 import { edgeLinkIn } from './link.ts'
 import { isEdgeRunning } from './standalone.ts'
@@ -33,7 +33,7 @@ type Action = (
 
 export const showLines: PlainLines<(typeof EDGE_COMMANDS)['edge.show']> = ({ edge }, typed) => [
   edge
-    ? `The edge is ${edge.address}: ${edgeMessage(edge)}.`
+    ? `The edge is ${edge.address}: ${edgeStatus(edge).message}.`
     : typed('The network has no edge. To add one: mycelium edge add ADDRESS'),
 ]
 

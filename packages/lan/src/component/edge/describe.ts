@@ -1,4 +1,5 @@
 import type { ServiceReport } from '@mycelium/component/core'
+import { advise, type Advised, toDo } from '@mycelium/interface/errors'
 import type { EdgeView } from './commands.ts'
 
 const NOUNS = { names: 'HTTPS names', vpn: 'the VPN' } as const
@@ -7,22 +8,23 @@ const NOUNS = { names: 'HTTPS names', vpn: 'the VPN' } as const
 export const UNKNOWN_NODE = 'it does not know this node'
 
 /** Says what works. The text may end with a remedy. */
-export function edgeMessage({ failure, forwards, isBlocked, isRelaying }: EdgeView): string {
+export function edgeStatus({ failure, forwards, isBlocked, isRelaying }: EdgeView): Advised {
   if (failure !== undefined) {
     const remedy =
       failure === UNKNOWN_NODE
         ? 'check that this node is a member, and reaches a full node: mycelium status'
         : 'start it with mycelium up, and open its TCP ports 7752 and 7755'
-    return `this node cannot connect to it: ${failure}. To do: ${remedy}`
+    return advise(`this node cannot connect to it: ${failure}`, remedy)
   }
   if (isBlocked) {
     const remedy =
       "admit TCP ports 80 and 443 and UDP port 51820 in its provider's firewall. If its public " +
       'address leads to a second address of the machine, repeat edge enable with --local-address'
-    return `its public port 443 does not answer this node. To do: ${remedy}`
+    return advise('its public port 443 does not answer this node', remedy)
   }
   const forwarded = forwards.map((what) => NOUNS[what]).join(' and ') || 'nothing'
-  return `it forwards ${forwarded}, and ${isRelaying ? 'relays' : 'does not relay'} for this node`
+  const relays = isRelaying ? 'relays' : 'does not relay'
+  return { message: `it forwards ${forwarded}, and ${relays} for this node` }
 }
 
 /** Describes what stops working without the edge. */
@@ -48,15 +50,16 @@ export function edgeReport(
     mayFail: false,
     details: 'mycelium edge',
   } as const
-  if (view.failure !== undefined) return { ...report, state: 'down', message: edgeMessage(view) }
+  if (view.failure !== undefined) return { ...report, state: 'down', ...edgeStatus(view) }
   if (wanted.names && !view.forwards.includes('names')) {
     const remedy = 'the shared address must be a virtual IP; see mycelium lan'
-    const message = `no gateway serves the public names to it. To do: ${remedy}`
-    return { ...report, state: 'degraded', message, dependsOn: ['unreachable'] }
+    const message = toDo('no gateway serves the public names to it', remedy)
+    return { ...report, state: 'degraded', message, remedy, dependsOn: ['unreachable'] }
   }
   if (wanted.names && view.isBlocked)
-    return { ...report, state: 'degraded', message: edgeMessage(view), dependsOn: ['unreachable'] }
-  const risk = 'it does not relay for this node. To do: open its TCP port 7752'
+    return { ...report, state: 'degraded', ...edgeStatus(view), dependsOn: ['unreachable'] }
+  const remedies = { risk: 'open its TCP port 7752' }
+  const risk = toDo('it does not relay for this node', remedies.risk)
   const isAtRisk = wanted.relay && !view.isRelaying
-  return { ...report, state: 'running', message: edgeMessage(view), ...(isAtRisk && { risk }) }
+  return { ...report, state: 'running', ...edgeStatus(view), ...(isAtRisk && { risk, remedies }) }
 }

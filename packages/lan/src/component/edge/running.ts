@@ -101,7 +101,9 @@ async function addEdge(
   const value = EDGE_ACCESS.share(context, { version: 1, node, address }, fullNodes)
   const add = (now: EdgeRecord | undefined) => {
     if (now === undefined) return { value }
-    throw new ConflictError(`the network has the edge ${now.address}. To do: mycelium edge remove`)
+    throw new ConflictError(`the network has the edge ${now.address}`, {
+      remedy: 'mycelium edge remove',
+    })
   }
   await context.askState(() => store.update(EDGE_KEY, add, options))
   const roster = { fullNodes, members: [], revoked: [] }

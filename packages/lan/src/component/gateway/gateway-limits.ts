@@ -40,15 +40,15 @@ export function checkGatewayRoom(
   })
   const limit = (count: number) => `at most ${count} projects and VMs, including stopped ones`
   if (neighbors.length >= VMS_MAX)
-    throw new ConflictError(`a gateway serves ${limit(VMS_MAX)}. To do: remove one`)
+    throw new ConflictError(`a gateway serves ${limit(VMS_MAX)}`, { remedy: 'remove one' })
   if (neighbors.length < FORMER_VMS_MAX || directory === undefined) return
   const old = olderGateways(directory, { forGood: true }).find((node) =>
     [vm, ...neighbors].some(({ gateways }) => gateways.includes(node)),
   )
   if (old === undefined) return
   throw new ConflictError(
-    `until its upgrade is finished, the gateway ${old} serves ${limit(FORMER_VMS_MAX)}. ` +
-      'To do: upgrade it, or remove one',
+    `until its upgrade is finished, the gateway ${old} serves ${limit(FORMER_VMS_MAX)}`,
+    { remedy: 'upgrade it, or remove one' },
   )
 }
 

@@ -1,6 +1,7 @@
 /** Builds the status of a published VM. */
 import { endOfDhcpLease } from '@mycelium/gateway'
 import type { NodeId } from '@mycelium/interface'
+import { toDo } from '@mycelium/interface/errors'
 import { DHCP_REMEDY } from '../../core/findings.ts'
 import { isPublicAddress } from '../../core/links.ts'
 import { endpointOf, type LanPlan, NAME_ROUTER, type Publication } from '../../core/plan.ts'
@@ -20,7 +21,7 @@ export function silenceNote(
   nodes: readonly NodeId[] = [],
 ): string | undefined {
   if (nodes.length === 0) return undefined
-  return `${address} does not answer ${nodes.join(', ')}. To do: ${SILENCE_REMEDY}`
+  return toDo(`${address} does not answer ${nodes.join(', ')}`, SILENCE_REMEDY)
 }
 
 export interface Found {
@@ -120,7 +121,7 @@ function notesOf(
 
 function unansweredNote({ lease, unansweredOn }: DhcpStatus): string {
   const silence = `no DHCP server answers on ${unansweredOn}`
-  if (lease === undefined) return `${silence}. To do: ${DHCP_REMEDY}`
+  if (lease === undefined) return toDo(silence, DHCP_REMEDY)
   if (lease.seconds === undefined) return `${silence}; ${lease.address} stays valid`
   const end = new Date(endOfDhcpLease(lease)).toISOString()
   return `${silence}; ${lease.address} is valid until ${end}`

@@ -181,7 +181,8 @@ class LanCommands {
     const name = networkNameOf(membership.status().network?.name ?? '')
     const status = describeAddress(this.#deps, { plan, slot, lease })
     const lack = silenceNote(status.address, unansweredAt(this.#deps.directory, status.address))
-    return { network: { name, ...status, ...(lack && { lack }) } }
+    const { remedy: _, ...shown } = status
+    return { network: { name, ...shown, ...(lack && { lack }) } }
   }
 
   async #vpnAddress(
@@ -206,7 +207,9 @@ class LanCommands {
       text === 'none' ? undefined : text === 'dhcp' || text === 'own' ? text : parseRange(text)
     if (typeof range === 'object' && 'problem' in range) throw new UsageError(range.problem)
     if (range === 'dhcp' && this.#deps.isDev) {
-      throw new UsageError('a dev network asks no DHCP server. To do: start a node without --dev')
+      throw new UsageError('a dev network asks no DHCP server', {
+        remedy: 'start a node without --dev',
+      })
     }
     const [old] = range === 'own' ? gatewaysWithout(this.#deps.directory, 'own') : []
     if (old !== undefined) throw tooOld(`the gateway ${old} is too old for lan range own`)

@@ -98,9 +98,9 @@ function encodeLarge(plan: LanPlan): Uint8Array {
   const json = largeCodec.encode({ version: 4, plan })
   const content = deflateRawSync(json)
   if (json.length <= INFLATED_BYTES_MAX && content.length <= CONTENT_BYTES_MAX) return content
-  throw new ConflictError(
-    'the ports and names of all published VMs do not fit into one record. To do: publish fewer',
-  )
+  throw new ConflictError('the ports and names of all published VMs do not fit into one record', {
+    remedy: 'publish fewer',
+  })
 }
 
 function decodeLarge(content: Uint8Array): LanPlan | undefined {

@@ -2,6 +2,7 @@
 import type { NodeContext, SharedState } from '@mycelium/component'
 import { endOfDhcpLease } from '@mycelium/gateway'
 import type { LeaseView, NodeId } from '@mycelium/interface'
+import { toDo } from '@mycelium/interface/errors'
 import { freeSlots, type OwnPlan } from '../../core/network-address.ts'
 import { leaseNameOf, statusCodec, type VirtualIpStatus } from '../lan/gateway-state.ts'
 import { type AddressKind, NETWORK_ADDRESS } from './store.ts'
@@ -9,8 +10,10 @@ import { type AddressKind, NETWORK_ADDRESS } from './store.ts'
 export interface AddressStatus {
   readonly address?: string
   readonly holder?: NodeId
-  /** Why there is no address or holder. It ends with ". To do: ...". */
+  /** Why there is no address or holder.  */
   readonly lack?: string
+  /** The remedy with which `lack` ends. */
+  readonly remedy?: string
 }
 
 type Deps = Pick<NodeContext & SharedState, 'clock' | 'directory'>
@@ -21,7 +24,7 @@ interface Found {
   readonly lease: Pick<LeaseView, 'holder' | 'record'> | undefined
 }
 
-const RESERVE = 'To do: reserve more addresses with mycelium lan range ADDRESSES'
+const RESERVE = 'reserve more addresses with mycelium lan range ADDRESSES'
 
 export function statusIn({ slot = '', lease }: Omit<Found, 'plan'>): VirtualIpStatus | undefined {
   return lease && statusCodec.decode(lease.record, leaseNameOf(slot))
@@ -35,21 +38,25 @@ export function describeAddress(
 ): AddressStatus {
   const but = plan.avoided ? ` but ${plan.avoided}, which is in use too` : ''
   if (freeSlots(plan).length === 0)
-    return { lack: `VMs have all addresses of the LAN range${but}. ${RESERVE}` }
+    return lacking(`VMs have all addresses of the LAN range${but}`, RESERVE)
   const status = statusIn({ slot, lease })
   const leased = status?.dhcp?.lease
   const isValid = leased && deps.clock.unixMs() < endOfDhcpLease(leased)
   const address = slot === kind.dhcpSlot ? isValid && leased.address : slot
   if (address && lease?.holder && status?.address === address)
     return { address, holder: lease.holder }
-  return { ...(address && { address }), lack: lackOf(deps, status, kind) }
+  return { ...(address && { address }), ...lackOf(deps, status, kind) }
+}
+
+export function lacking(cause: string, remedy: string): AddressStatus {
+  return { lack: toDo(cause, remedy), remedy }
 }
 
 function lackOf(
   { directory }: Deps,
   status: VirtualIpStatus | undefined,
   { noun, service }: AddressKind,
-): string {
+): AddressStatus {
   const reasons = directory
     .offersOf(service)
     .filter(({ isReached }) => isReached)
@@ -57,14 +64,14 @@ function lackOf(
   if (reasons.length > 0 && !reasons.includes(undefined)) {
     const why = [...new Set(reasons)].join(', or ')
     const fix = 'run a full node as root, on a machine with Ethernet to that LAN'
-    return `no full node can hold ${noun}, as ${why}. To do: ${fix}`
+    return lacking(`no full node can hold ${noun}, as ${why}`, fix)
   }
-  if (status?.stranger) return `${status.stranger} has ${noun}. ${RESERVE}`
+  if (status?.stranger) return lacking(`${status.stranger} has ${noun}`, RESERVE)
   if (status?.dhcp?.unansweredOn) {
     const fix =
       'check the router, and that the switch allows several MAC addresses per machine. ' +
       'Without DHCP, reserve addresses: mycelium lan range 192.168.1.240-249'
-    return `no DHCP server answers on ${status.dhcp.unansweredOn}. To do: ${fix}`
+    return lacking(`no DHCP server answers on ${status.dhcp.unansweredOn}`, fix)
   }
-  return `no full node holds ${noun} now. To do: wait, or check mycelium status`
+  return lacking(`no full node holds ${noun} now`, 'wait, or check mycelium status')
 }

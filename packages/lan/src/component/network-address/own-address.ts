@@ -4,18 +4,22 @@ import { settingOf } from '../../core/network-address.ts'
 import type { LanPlan } from '../../core/plan.ts'
 import { StoredPlan } from '../lan/store.ts'
 import type { AddressDeps, AddressUser } from './candidate.ts'
-import type { AddressStatus } from './describe.ts'
+import { type AddressStatus, lacking } from './describe.ts'
 import type { AddressReconciler } from './reconciler.ts'
 import { type AddressKind, allocationStore } from './store.ts'
 
 /** How often interfaces and drains are checked. Changes of records and leases act at once. */
 const POLL_INTERVAL_MS = 1_000
-const IN_DEV = 'a dev network takes no address on the LAN. To do: start a node without --dev'
-const ON_OWN_ADDRESSES =
-  "with lan range own, there are no virtual IPs. To do: use a full node's own address"
-const NO_RANGE =
-  'no addresses of the LAN are reserved. To do: mycelium lan range dhcp, or choose some outside ' +
-  'the DHCP range, as in mycelium lan range 192.168.1.240-249'
+const IN_DEV = lacking('a dev network takes no address on the LAN', 'start a node without --dev')
+const ON_OWN_ADDRESSES = lacking(
+  'with lan range own, there are no virtual IPs',
+  "use a full node's own address",
+)
+const NO_RANGE = lacking(
+  'no addresses of the LAN are reserved',
+  'mycelium lan range dhcp, or choose some outside ' +
+    'the DHCP range, as in mycelium lan range 192.168.1.240-249',
+)
 
 /** An address on the LAN that leads to a full node. Without a range, it only follows the plan. */
 export class OwnAddress implements AsyncDisposable {
@@ -55,7 +59,7 @@ export class OwnAddress implements AsyncDisposable {
   get status(): AddressStatus {
     const status = settingOf(this.#plan) && this.#reconciler?.describe(this.#plan)
     const why = this.#plan.usesOwnAddresses ? ON_OWN_ADDRESSES : NO_RANGE
-    return status ?? { lack: this.#deps.isDev ? IN_DEV : why }
+    return status ?? (this.#deps.isDev ? IN_DEV : why)
   }
 
   /** Asks the user again at once. */

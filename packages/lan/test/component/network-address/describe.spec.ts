@@ -24,6 +24,7 @@ it('names the holder only once it serves the address', () => {
   expect(described(address, { stranger: 'the device X' })).toEqual({
     address,
     lack: expect.stringMatching(/^the device X has .*\. To do: /),
+    remedy: expect.stringMatching(/^reserve more addresses/),
   })
 })
 
@@ -38,5 +39,8 @@ it('shows an address from DHCP until its lease ends', () => {
   const lasting = (seconds: number) =>
     described('dhcp/_network', { dhcp: { lease: { ...lease, seconds }, unansweredOn: 'eth0' } })
   expect(lasting(61).address).toBe(address)
-  expect(lasting(60)).toEqual({ lack: expect.stringContaining('no DHCP server answers on eth0') })
+  expect(lasting(60)).toEqual({
+    lack: expect.stringContaining('no DHCP server answers on eth0'),
+    remedy: expect.stringMatching(/^check the router/),
+  })
 })

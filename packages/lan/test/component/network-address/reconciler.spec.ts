@@ -41,5 +41,6 @@ it('the status names no dead holder, although no other node has taken its lease'
   expect(reconciler.describe(plan)).toEqual({
     address,
     lack: expect.stringContaining("no full node holds the VPN's address now"),
+    remedy: 'wait, or check mycelium status',
   })
 })

@@ -121,9 +121,10 @@ export async function reboot(
     // The same command again accepts further losses.
     if (window ?? (own?.purpose === 'reboot' && own.phase === 'draining')) return
     if (now.turn) refuseTaken(now)
-    if (now.queue) throw new ConflictError('other reboots are due. To do: mycelium reboot --cancel')
+    if (now.queue)
+      throw new ConflictError('other reboots are due', { remedy: 'mycelium reboot --cancel' })
     if (node !== undefined && drainIn(now, node)?.isForGood)
-      throw new ConflictError(`${node} is drained for good. To do: reboot it by hand`)
+      throw new ConflictError(`${node} is drained for good`, { remedy: 'reboot it by hand' })
   }
   checkFree(record)
   const reboots: Reboot[] = []
@@ -209,9 +210,9 @@ function checkAccepted({ machines }: Plan, accepted: readonly string[]): void {
   })
   const more = open.length > named.length ? [`${open.length - named.length} more (--plan)`] : []
   const names = [...new Set([...accepted, ...open.map(({ name }) => name)])].join()
-  throw new ConflictError(
-    `${[...named, ...more].join('; ')}. To do: if that is acceptable, give --accept ${names}`,
-  )
+  throw new ConflictError([...named, ...more].join('; '), {
+    remedy: `if that is acceptable, give --accept ${names}`,
+  })
 }
 
 function refuseTaken({ turn, drains }: TurnRecord): never {
@@ -219,6 +220,7 @@ function refuseTaken({ turn, drains }: TurnRecord): never {
   const isDrained = drains.some((one) => one.node === node && one.phase !== 'resuming')
   const fix = purpose === 'drain' && isDrained ? `mycelium resume ${node}` : 'wait until it is done'
   throw new ConflictError(
-    `only one machine is worked on at a time, and ${node} has the turn (${purpose}). To do: ${fix}`,
+    `only one machine is worked on at a time, and ${node} has the turn (${purpose})`,
+    { remedy: fix },
   )
 }

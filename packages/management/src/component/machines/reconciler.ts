@@ -8,7 +8,7 @@ import {
 } from '@mycelium/component'
 import { publicKeyOf } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
-import { type Finding, nextReboot, stepDrain, stepReboot } from '../../core/drain-steps.ts'
+import { type DrainFinding, nextReboot, stepDrain, stepReboot } from '../../core/drain-steps.ts'
 import { type Drain, drainIn, type Reboot, type TurnRecord } from '../../core/turn.ts'
 import { ManagerLease } from '../manager-lease.ts'
 import { assess } from './assess.ts'
@@ -119,7 +119,7 @@ export class Manager {
     node: string,
     { signal }: AbortOptions,
     find: () => Promise<Found>,
-  ): Promise<Found | Extract<Finding, { type: 'revoked' | 'failed' }>> {
+  ): Promise<Found | Extract<DrainFinding, { type: 'revoked' | 'failed' }>> {
     if (this.#isRevoked(node)) return { type: 'revoked' }
     try {
       return await find()
@@ -133,7 +133,7 @@ export class Manager {
     return { type: 'leaving', ...(await assess(this.#context, record, leaving, options)) } as const
   }
 
-  async #resume(departure: Leaving, options: AbortOptions): Promise<Finding> {
+  async #resume(departure: Leaving, options: AbortOptions): Promise<DrainFinding> {
     const { node } = departure
     if (!isReachable(this.#context, node))
       return { type: 'returning', waits: [`${node} to be reachable`] }

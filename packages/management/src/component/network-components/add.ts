@@ -71,7 +71,9 @@ async function checkAcceptable(
   const records = await context.askState(() => context.store.list({ signal }))
   const others = records.filter((one) => additionsIn(one)[0]?.name !== name)
   if (others.length >= COMPONENTS_MAX)
-    throw new ConflictError(`a network has at most ${COMPONENTS_MAX} components. To do: remove one`)
+    throw new ConflictError(`a network has at most ${COMPONENTS_MAX} components`, {
+      remedy: 'remove one',
+    })
   const subject = { kind: 'component', name, id } as const
   const proposal = await requestApproval(context, subject, { signal })
   const missing = missingApproval(context, subject)

@@ -23,8 +23,8 @@ export async function countCrash(folder: string, { name, token }: Addition): Pro
   const count = counted === token ? Number(text) || 0 : 0
   if (count >= CRASHES_MAX) {
     throw new ConflictError(
-      `the daemon crashed ${CRASHES_MAX} times in a row soon after loading it. ` +
-        'To do: run mycelium component add FILE again, with a corrected file or the same one',
+      `the daemon crashed ${CRASHES_MAX} times in a row soon after loading it`,
+      { remedy: 'run mycelium component add FILE again, with a corrected file or the same one' },
     )
   }
   await writeStateFile(path, `${token} ${count + 1}`)

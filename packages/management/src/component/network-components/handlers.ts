@@ -20,7 +20,7 @@ export function handlersOf(context: Context, reconciler: Reconciler): Handlers<C
   const { store, askState, primary } = context
   const checkFull = (): void => {
     if (isFullNode(context)) return
-    throw new ConflictError(`only full nodes change the components. To do: ${NEEDS_FULL_NODE}`)
+    throw new ConflictError('only full nodes change the components', { remedy: NEEDS_FULL_NODE })
   }
   return {
     'component.add': async ({ holdSeconds }, { conversation, signal }) => {

@@ -1,5 +1,12 @@
 /** One component of the network on this node. */
-import { type Finding, isFullNode, type LoadedComponent, withRemedy } from '@mycelium/component'
+import {
+  explainError,
+  type Finding,
+  isFullNode,
+  type LoadedComponent,
+  withRemedy,
+} from '@mycelium/component'
+import type { Advised } from '@mycelium/interface/errors'
 import { Mirror } from '@mycelium/interface/mirror'
 import { Serial } from '@mycelium/interface/serial'
 import { type ComponentStep, nextStep } from '../../core/component-steps.ts'
@@ -30,7 +37,7 @@ interface Running {
 
 interface Failures {
   readonly token: string
-  readonly message: string
+  readonly said: Advised
   readonly count: number
   readonly at: number
 }
@@ -72,15 +79,20 @@ export class OwnComponent implements AsyncDisposable {
   get fault(): Finding | undefined {
     const wanted = this.#wanted
     const isDue = this.#running !== undefined || this.#isNeeded
-    const { message } = wanted && isDue ? this.describe(wanted) : {}
-    if (message === undefined) return undefined
-    return FINDINGS['component-failed']({ component: this.#name, why: message })
+    const why = wanted && isDue ? this.#failureOf(wanted) : undefined
+    return why && FINDINGS['component-failed']({ component: this.#name, why })
+  }
+
+  #failureOf({ token }: Pick<Addition, 'token'>): Advised | undefined {
+    if (this.#running?.addition.token !== token)
+      return this.#failures?.token === token ? this.#failures.said : undefined
+    const { failedCheck: message, remedy } = this.#running.loaded
+    return message === undefined ? undefined : { message, remedy }
   }
 
   describe({ token, id }: Addition): Pick<Listed, 'state' | 'message'> {
-    const running = this.#running?.addition.token === token ? this.#running : undefined
-    const failures = this.#failures?.token === token ? this.#failures : undefined
-    const message = running ? running.loaded.failedCheck : failures?.message
+    const running = this.#running?.addition.token === token
+    const { message } = this.#failureOf({ token }) ?? {}
     if (message !== undefined) return { state: 'failed', message }
     return {
       state: running ? 'running' : this.#context.archives.ids.includes(id) ? 'stored' : 'absent',
@@ -195,7 +207,7 @@ export class OwnComponent implements AsyncDisposable {
       await (step === 'load' ? this.#load(wanted) : fetchCopy(this.#context, wanted))
       this.#failures = undefined
     } catch (error) {
-      this.#noteFailure(wanted, this.#failures, withRemedy(error))
+      this.#noteFailure(wanted, this.#failures, explainError(error))
       throw error
     }
   }
@@ -205,13 +217,13 @@ export class OwnComponent implements AsyncDisposable {
     const message = loaded.uncaught ?? ''
     this.#context.logger.log('error', 'a component is stopped', { name: this.#name, message })
     if (this.trial?.loaded === loaded) this.trial.failure = message
-    this.#noteFailure(addition, provenAt === Infinity ? undefined : failures, message)
+    this.#noteFailure(addition, provenAt === Infinity ? undefined : failures, { message })
     await this.#unload()
   }
 
-  #noteFailure({ token }: Addition, before: Failures | undefined, message: string): void {
+  #noteFailure({ token }: Addition, before: Failures | undefined, said: Advised): void {
     const count = before?.token === token ? before.count + 1 : 1
-    this.#failures = { token, message, count, at: this.#context.clock.now() }
+    this.#failures = { token, said, count, at: this.#context.clock.now() }
   }
 
   async #load(addition: Addition): Promise<LoadedComponent> {

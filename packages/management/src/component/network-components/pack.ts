@@ -55,7 +55,7 @@ async function nameOfCopy(source: string, folder: string): Promise<string> {
     return name
   } catch (cause) {
     const [why] = messageOf(cause).replaceAll(`${folder}/`, '').split('\n')
-    const fix = codeOf(cause) === 'ERR_MODULE_NOT_FOUND' ? '. To do: bundle what it imports' : ''
-    throw new UsageError(`${source} cannot be packed: ${why}${fix}`, { cause })
+    const remedy = codeOf(cause) === 'ERR_MODULE_NOT_FOUND' ? 'bundle what it imports' : undefined
+    throw new UsageError(`${source} cannot be packed: ${why}`, { cause, remedy })
   }
 }

@@ -1,8 +1,8 @@
 /** Gets the files of a component, and checks them and both approvals before each load. */
 import { join } from 'node:path'
-import { codeOf, ConflictError, NotReadyError, withRemedy } from '@mycelium/component'
+import { codeOf, ConflictError, explainError, NotReadyError } from '@mycelium/component'
 import { type ArchiveHead, checkSignatures, verifyFolder } from '@mycelium/component/signed'
-import { messageOf } from '@mycelium/interface/errors'
+import { messageOf, withoutRemedy } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import { missingApproval } from '../approval.ts'
 import { ENTRY_FILE } from './constants.ts'
@@ -64,9 +64,9 @@ async function wholeCopy(context: Context, addition: Addition): Promise<ArchiveH
     }
   }
   await fetchCopy(context, addition).catch((cause: unknown) => {
-    const why = withRemedy(cause)
-    const fix = why.includes('. To do: ') ? {} : { fix: 'run mycelium component add FILE again' }
-    throw new NotReadyError(`${problem}: ${why}`, { cause, ...fix })
+    const why = explainError(cause)
+    const { remedy = 'run mycelium component add FILE again' } = why
+    throw new NotReadyError(`${problem}: ${withoutRemedy(why)}`, { cause, remedy })
   })
   return await verify()
 }

@@ -60,7 +60,7 @@ export async function trust(
   const { keys } = await node.trustedKeysOf(paths)
   if (!keys.includes(added)) {
     const fix = 'add the key where mycelium config show says that releaseKeys is set'
-    throw new UsageError(`another source overrides ${file}. To do: ${fix}`)
+    throw new UsageError(`another source overrides ${file}`, { remedy: fix })
   }
   context.result('mycelium.release.trust/1', { keys }, () => [
     `This machine runs what ${added} has signed, once the network approves it.`,

@@ -6,6 +6,7 @@ import {
   pathsOf,
   renderTable,
 } from '@mycelium/component/cli'
+import { toDo } from '@mycelium/interface/errors'
 import type { Command } from 'commander'
 import { followRoll } from '../roll/follow.ts'
 import { type RolloutNode, runCommand, type SETTINGS_COMMANDS } from './commands.ts'
@@ -53,7 +54,7 @@ export async function change(
   context.progress(line)
   const last = await follow(revision, options, context)
   const { state, message, fix } = last.rollout
-  if (state !== 'done') throw new ConflictError(`${message}. To do: ${fix}`)
+  if (state !== 'done') throw new ConflictError(message, { remedy: fix })
   context.result(schema, { ...written, ...last }, () => [message])
 }
 
@@ -92,7 +93,7 @@ export async function rollout(options: NodeOptions, context: CommandContext): Pr
   const { message, fix } = now.rollout
   context.result('mycelium.config.rollout/1', now, () => [
     ...now.nodes.flatMap(linesOf),
-    fix === undefined ? message : context.typed(`${message}. To do: ${fix}`),
+    fix === undefined ? message : context.typed(toDo(message, fix)),
   ])
 }
 

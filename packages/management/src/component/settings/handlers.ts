@@ -45,7 +45,9 @@ export function settingsHandlers(context: SettingsContext): Handlers<Commands> {
       const { key } = setting
       const entry = { key, value: setting.parse(text), ...(on !== undefined && { on }) }
       if (setting.isPerNode && !context.members().some(({ node }) => node === on)) {
-        throw new UsageError(`${key} differs on each machine. To do: add --on with a node's name`)
+        throw new UsageError(`${key} differs on each machine`, {
+          remedy: "add --on with a node's name",
+        })
       }
       const apply: Change['apply'] = (base) => withEntry(base, entry)
       const words = `set ${key} ${JSON.stringify(entry.value)}${where(on)}`
@@ -63,7 +65,7 @@ export function settingsHandlers(context: SettingsContext): Handlers<Commands> {
         if (others.length === 0 || others.some((one) => one.on === on))
           return withoutEntry(base, { key, on })
         const places = others.map((one) => where(one.on).trim() || 'no --on').join(', or ')
-        throw new UsageError(`${key} is not set that way. To do: unset it with ${places}`)
+        throw new UsageError(`${key} is not set that way`, { remedy: `unset it with ${places}` })
       }
       return await commit(context, { ...rest, text: `unset ${key}${where(on)}`, apply }, options)
     },
@@ -71,8 +73,8 @@ export function settingsHandlers(context: SettingsContext): Handlers<Commands> {
       const entries = revision === 0 ? [] : await askState(() => store.entriesOf(revision, options))
       if (entries === undefined) {
         throw new UsageError(
-          `there is no revision ${revision}; the last ${REVISIONS_KEPT} are kept. ` +
-            'To do: see mycelium config history',
+          `there is no revision ${revision}; the last ${REVISIONS_KEPT} are kept`,
+          { remedy: 'see mycelium config history' },
         )
       }
       const change = { ...rest, text: `rollback ${revision}`, apply: () => entries }
@@ -97,7 +99,7 @@ async function commit(
 ): Promise<ResultOf<Commands['settings.set']>> {
   const { store, askState } = context
   if (!isFullNode(context)) {
-    throw new ConflictError(`only full nodes change the settings. To do: ${NEEDS_FULL_NODE}`)
+    throw new ConflictError('only full nodes change the settings', { remedy: NEEDS_FULL_NODE })
   }
   let result = { revision: 0, isNew: false, leftOut: [] as number[] }
   const decide = async (now: Rollout) => {
@@ -136,9 +138,9 @@ async function checkEntries(
   entries: readonly SettingEntry[],
 ): Promise<void> {
   if (Buffer.byteLength(JSON.stringify(entries)) > ENTRIES_BYTES_MAX) {
-    throw new UsageError(
-      `the network's settings may have at most ${ENTRIES_BYTES_MAX} bytes. To do: unset some`,
-    )
+    throw new UsageError(`the network's settings may have at most ${ENTRIES_BYTES_MAX} bytes`, {
+      remedy: 'unset some',
+    })
   }
   for (const on of new Set([undefined, ...entries.map((one) => one.on)]))
     await configuration.check(valuesFor(entries, on === undefined ? [] : [on]))

@@ -7,6 +7,7 @@ import {
   pathsOf,
   renderTable,
 } from '@mycelium/component/cli'
+import { toDo } from '@mycelium/interface/errors'
 import { upload } from '../archive-upload.ts'
 import { followRoll } from '../roll/follow.ts'
 import { type Changed, runCommand, type UpgradeNode, type UpgradeStatus } from './commands.ts'
@@ -79,7 +80,7 @@ export async function run(
   context.progress(WRITTEN[verb])
   const last = await follow({ ...changed, isRenewal: verb === 'renew' }, status, context)
   const { state, message, fix } = last.upgrade
-  if (state !== 'done') throw new ConflictError(`${message}. To do: ${fix}`)
+  if (state !== 'done') throw new ConflictError(message, { remedy: fix })
   const rest = last.left.length > 0 ? last.left : ['No guest has an old process any more.']
   context.result(schema, { ...changed, ...last }, () =>
     verb === 'renew' ? rest.map((line) => context.typed(line)) : linesOf(last, context),
@@ -122,7 +123,7 @@ function linesOf({ upgrade, left }: UpgradeStatus, { typed }: CommandContext): s
   const { state, message, fix, canUndo } = upgrade
   return [
     ...left,
-    fix === undefined ? message : `${message}. To do: ${fix}`,
+    fix === undefined ? message : toDo(message, fix),
     ...(state === 'done' && canUndo ? ['For a day, mycelium upgrade undo takes it back.'] : []),
   ].map((line) => typed(line))
 }

@@ -28,14 +28,14 @@ export async function checkFormats(
   const dropped = unreadable({ writer: mayReturn ? ownAll : own, reader: nextAll })
   if (dropped !== '') {
     const fix = 'upgrade to a later release'
-    throw new ConflictError(`${to} cannot read what ${from} writes (${dropped}). To do: ${fix}`)
+    throw new ConflictError(`${to} cannot read what ${from} writes (${dropped})`, { remedy: fix })
   }
   // Later formats are not written while an undo is possible, so they never cost it.
   const added = unreadable({ writer: next, reader: ownAll })
   if (added === '' || !mayReturn || accepted.includes(UNDO_LOSS)) return
   throw new ConflictError(
-    `${to} writes what ${from} cannot read (${added}), so it could not be undone. ` +
-      `To do: make a backup, and ${retry} --accept ${UNDO_LOSS}`,
+    `${to} writes what ${from} cannot read (${added}), so it could not be undone`,
+    { remedy: `make a backup, and ${retry} --accept ${UNDO_LOSS}` },
   )
 }
 

@@ -42,7 +42,7 @@ export function upgradeHandlers(context: UpgradesContext): Handlers<typeof UPGRA
       await commit(context, (now) => resumed(withOptions(begun(now), given)), options),
     'upgrades.skip': async ({ node }, options) => {
       if (!context.members().some((one) => one.node === node))
-        throw new UsageError(`${node} is not a member. To do: see mycelium nodes`)
+        throw new UsageError(`${node} is not a member`, { remedy: 'see mycelium nodes' })
       return await commit(context, (now) => withSkipped(begun(now), node), options)
     },
     'upgrades.undo': async (given, options) =>
@@ -55,14 +55,14 @@ export function upgradeHandlers(context: UpgradesContext): Handlers<typeof UPGRA
 
 function begun(now: Upgrade): Upgrade {
   if (now.roll.target > 0 || now.renewal) return now
-  throw new ConflictError('there is no upgrade. To do: begin one with mycelium upgrade FILE')
+  throw new ConflictError('there is no upgrade', { remedy: 'begin one with mycelium upgrade FILE' })
 }
 
 function undoable(context: UpgradesContext, now: Upgrade): Upgrade {
   if (now.former === undefined || describeUpgrade(context, now).upgrade.canUndo) return now
-  throw new ConflictError(
-    'the way back was given up with --accept undo. To do: upgrade to a later release',
-  )
+  throw new ConflictError('the way back was given up with --accept undo', {
+    remedy: 'upgrade to a later release',
+  })
 }
 
 function paused(now: Upgrade): UpgradeChange {
@@ -78,7 +78,7 @@ function withOptions(now: Upgrade, given: RollOptions): Upgrade {
 
 function checkAuthority(context: UpgradesContext): void {
   if (!isFullNode(context))
-    throw new ConflictError(`only full nodes manage upgrades. To do: ${NEEDS_FULL_NODE}`)
+    throw new ConflictError('only full nodes manage upgrades', { remedy: NEEDS_FULL_NODE })
 }
 
 function accepted(change: UpgradeChange): Upgrade {
@@ -142,7 +142,7 @@ function checkIsNewer(context: UpgradesContext, now: Upgrade, version: string): 
   const isNewer = (other = '0.0.0'): boolean => compareVersions(version, other) > 0
   if (now.roll.finished !== now.roll.target || nodes.some((one) => isNewer(one.version))) return
   const [oldest] = nodes.flatMap((one) => one.version ?? []).sort(compareVersions)
-  throw new ConflictError(
-    `${version} is not newer than ${oldest}, which the nodes run. To do: pack with a higher --as`,
-  )
+  throw new ConflictError(`${version} is not newer than ${oldest}, which the nodes run`, {
+    remedy: 'pack with a higher --as',
+  })
 }

@@ -1,7 +1,8 @@
-import { ConflictError, NotReadyError, type Release, withRemedy } from '@mycelium/component'
+import { ConflictError, explainError, NotReadyError, type Release } from '@mycelium/component'
 import { compareVersions } from '@mycelium/component/core'
 import { checkSignatures, verifyFolder } from '@mycelium/component/signed'
 import type { AbortOptions } from '@mycelium/interface'
+import type { Advised } from '@mycelium/interface/errors'
 import { dueStep, type RollStep } from '../../core/roll.ts'
 import { releaseFor, type Upgrade } from '../../core/upgrade.ts'
 import { missingApproval } from '../approval.ts'
@@ -22,7 +23,7 @@ interface Preparation {
   readonly beganAt: number
   nextAt: number
   isPrepared: boolean
-  refusal?: string | undefined
+  refusal?: Advised | undefined
 }
 
 /** This node's part in an upgrade: it gets and checks the release, and tries it when it is told. */
@@ -46,7 +47,15 @@ export class OwnRelease {
     const { isPrepared = false, refusal } =
       this.#preparation?.target === target ? this.#preparation : {}
     const needsTry = this.#wantedIn(store.cached)?.id !== releases.running?.id
-    return { target, needsTry, version, isPrepared, refusal, lastTry: releases.ledger.lastTry }
+    return {
+      target,
+      needsTry,
+      version,
+      isPrepared,
+      refusal: refusal?.message,
+      remedy: refusal?.remedy,
+      lastTry: releases.ledger.lastTry,
+    }
   }
 
   async reconcile(options: AbortOptions): Promise<void> {
@@ -88,7 +97,7 @@ export class OwnRelease {
       const ageMs = clock.now() - preparation.beganAt
       preparation.nextAt = clock.now() + Math.min(ageMs / 4, RETRY_MS_MAX)
       const mayPass = !(error instanceof ConflictError) && ageMs < PATIENCE_MS
-      preparation.refusal = mayPass ? undefined : withRemedy(error)
+      preparation.refusal = mayPass ? undefined : explainError(error)
     }
   }
 
@@ -112,7 +121,7 @@ export class OwnRelease {
     await releases.check(release)
   }
 
-  #missingApproval({ id }: Release): string | undefined {
+  #missingApproval({ id }: Release): Advised | undefined {
     return missingApproval(this.#context, { kind: 'release', name: 'mycelium', id })
   }
 

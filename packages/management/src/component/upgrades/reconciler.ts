@@ -1,7 +1,7 @@
 /** The manager of an upgrade. */
 import { isFullNode, isReachable } from '@mycelium/component'
-import { splitRemedy } from '@mycelium/component/core'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
+import { withoutRemedy } from '@mycelium/interface/errors'
 import type { RollMove, RollReport } from '../../core/roll.ts'
 import { finished, UNDO_MS, type Upgrade, withRoll } from '../../core/upgrade.ts'
 import { turnOf } from '../machines/turns.ts'
@@ -98,9 +98,10 @@ export class UpgradeManager implements AsyncDisposable {
         !skipped.includes(node) &&
         isReachable(this.#context, node as NodeId),
     )
-    const [node, { refusal } = {}] = reports.find(([, one]) => one.refusal !== undefined) ?? []
+    const [node, { refusal, remedy: fix } = {}] =
+      reports.find(([, one]) => one.refusal !== undefined) ?? []
     if (refusal !== undefined) {
-      const [cause, fix] = splitRemedy(refusal)
+      const cause = withoutRemedy({ message: refusal, remedy: fix })
       const skip = `mycelium upgrade skip ${node}`
       const reason = `${node} refuses it: ${cause}`
       return { reason, fix: fix ? `${fix}, or run ${skip}` : `remove the cause, or run ${skip}` }

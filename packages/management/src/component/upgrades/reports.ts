@@ -11,16 +11,18 @@ export interface ReleaseReport extends RollReport {
   readonly isPrepared: boolean
   /** Why the machine cannot run that program. */
   readonly refusal?: string | undefined
+  /** The remedy that the refusal shows. */
+  readonly remedy?: string | undefined
 }
 
 export function offerOf(report: ReleaseReport): Offer {
-  const { target, needsTry, isPrepared, version, lastTry, refusal } = report
+  const { target, needsTry, isPrepared, version, lastTry, refusal, remedy } = report
   const details = {
     target: [String(target)],
     state: [needsTry ? (isPrepared ? 'prepared' : 'preparing') : 'current'],
     version: [version],
     try: detailOf([lastTry?.id, lastTry?.failure]),
-    refusal: detailOf([refusal]),
+    refusal: detailOf([refusal, remedy]),
   }
   return { service: RELEASE_SERVICE, details }
 }
@@ -30,14 +32,14 @@ export function reportsIn({ directory }: SharedState): ReadonlyMap<string, Relea
   return new Map(
     directory.offersOf(RELEASE_SERVICE).map(({ node, details = {} }) => {
       const { target = [], state: [state] = [], version: [version = ''] = [] } = details
-      const { try: [id, failure] = [], refusal: [refusal] = [] } = details
+      const { try: [id, failure] = [], refusal: [refusal, remedy] = [] } = details
       const report = {
         target: Number(target[0]),
         needsTry: state !== 'current',
         isPrepared: state === 'prepared',
         lastTry: id === undefined ? undefined : { id, failure },
       }
-      return [node, { ...report, version, refusal }]
+      return [node, { ...report, version, refusal, remedy }]
     }),
   )
 }

@@ -1,7 +1,7 @@
 /** Routes the requests of the page. Only static files and logins need no key. */
 import type { Socket } from 'node:net'
 import { codeOf } from '@mycelium/component'
-import { messageOf } from '@mycelium/interface/errors'
+import { advisedOf } from '@mycelium/interface/errors'
 import type { Context } from '../context.ts'
 import { Assets } from './assets.ts'
 import { CommandStreams } from './command-streams.ts'
@@ -49,7 +49,7 @@ export class Site {
     serveConnection(socket, init, (exchange) => {
       this.#route(exchange)
         .catch((thrown: unknown) => {
-          const error = { code: codeOf(thrown), message: messageOf(thrown) }
+          const error = { code: codeOf(thrown), ...advisedOf(thrown) }
           sendJson(exchange, STATUSES[error.code] ?? 503, { error })
         })
         .catch(() => exchange.response.destroy()) // the response had begun

@@ -1,3 +1,4 @@
+import { toDo } from '@mycelium/interface/errors'
 import type { VNode } from 'preact'
 import { ActionButton } from '../../actions/action.tsx'
 import { backUp } from '../../actions/network.tsx'
@@ -51,9 +52,7 @@ function NightlyBackups({ kind, name: own }: Service): VNode {
             <>
               <Facts of={facts} />
               {problems.map(({ message, fix }) => (
-                <p class="note warn">
-                  {sentence(message)}. To do: {fix}
-                </p>
+                <p class="note warn">{toDo(sentence(message), fix)}</p>
               ))}
             </>
           )

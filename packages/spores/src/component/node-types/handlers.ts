@@ -57,10 +57,9 @@ export async function changeType(
   const view = await deps.askState(() => primary.members(options))
   const need = whyReplicaIsNeeded(view, node)
   if (need === 'last-replica') {
-    throw new ConflictError(
-      `${node} has the only working replica of the shared state. To do: add or start another ` +
-        'full node first',
-    )
+    throw new ConflictError(`${node} has the only working replica of the shared state`, {
+      remedy: 'add or start another ' + 'full node first',
+    })
   }
   const losses = [
     ...(need ? ['a vote that no other full node can take over'] : []),
@@ -68,8 +67,8 @@ export async function changeType(
   ]
   if (losses.length > 0 && !input.force) {
     throw new ConflictError(
-      `the network needs ${node} as a full node, for ${losses.join(' and ')}. To do: let ` +
-        'another full node take that over, or accept the loss with --force',
+      `the network needs ${node} as a full node, for ${losses.join(' and ')}`,
+      { remedy: 'let ' + 'another full node take that over, or accept the loss with --force' },
     )
   }
   if (!view.members.some((member) => member.node === node)) return await certify()

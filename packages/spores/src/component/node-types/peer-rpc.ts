@@ -3,9 +3,9 @@ import {
   base64,
   codeOf,
   ConflictError,
+  explainError,
   type NodeContext,
   NotReadyError,
-  withRemedy,
 } from '@mycelium/component'
 import { PeerRequest } from '@mycelium/component/peers'
 import { nodeTypesOf } from '@mycelium/identity'
@@ -21,7 +21,9 @@ const request = z.union([
 const response = z.object({
   promotion: promotionView.optional(),
   fullNodeWork: z.array(z.string()).optional(),
-  error: z.object({ code: z.string(), message: z.string() }).optional(),
+  error: z
+    .object({ code: z.string(), message: z.string(), remedy: z.string().optional() })
+    .optional(),
 })
 type Request = z.output<typeof request>
 type Response = z.output<typeof response>
@@ -38,7 +40,7 @@ export const TYPE_CHANGES = new PeerRequest({
   limits: { messageBytesMax: 65_536, handlersMax: 4 },
   // A node shows a new certificate to its peers before it responds.
   timeoutMs: 30_000,
-  responseTo: (error): Response => ({ error: { code: codeOf(error), message: withRemedy(error) } }),
+  responseTo: (error): Response => ({ error: { code: codeOf(error), ...explainError(error) } }),
 })
 
 export class PeerRpc implements Disposable {
@@ -66,8 +68,8 @@ export class PeerRpc implements Disposable {
       },
     )
     if (answer.error === undefined) return answer
-    const { code, message } = answer.error
-    throw code === 'ERR_NODE_NOT_READY' ? new NotReadyError(message) : new ConflictError(message)
+    const { code, ...said } = answer.error
+    throw code === 'ERR_NODE_NOT_READY' ? new NotReadyError(said) : new ConflictError(said)
   }
 
   [Symbol.dispose](): void {

@@ -9,6 +9,7 @@ import {
   type PromotionState,
   stepPromotion,
 } from '@mycelium/fabric'
+import { toDo } from '@mycelium/interface/errors'
 import { Serial } from '@mycelium/interface/serial'
 import type { PromotionView } from './commands.ts'
 import type { PromotionConfig } from './settings.ts'
@@ -89,8 +90,8 @@ export class PromotionReconciler implements AsyncDisposable {
       // A full node is not advised to become a light one, because that cannot be undone.
       const advice =
         membership.status().network?.certificate.nodeType === 'hypha'
-          ? `a client node. To do: on a full node, mycelium node type ${node} light`
-          : 'a full node. To do: to choose voters, use mycelium members promote NODE or demote'
+          ? toDo('a client node', `on a full node, mycelium node type ${node} light`)
+          : toDo('a full node', 'to choose voters, use mycelium members promote NODE or demote')
       throw new ConflictError(`only light nodes are promoted and demoted, and ${node} is ${advice}`)
     }
     await this.#step(type)

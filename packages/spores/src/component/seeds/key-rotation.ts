@@ -1,7 +1,8 @@
 /** Rotates the isolation key on the schedule in the genesis document. */
-import { type Finding, ReconcileLoop, withRemedy } from '@mycelium/component'
+import { explainError, type Finding, ReconcileLoop } from '@mycelium/component'
 import { mandatedOf, publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
+import type { Advised } from '@mycelium/interface/errors'
 import { planRotation, type RotationStep } from '../../core/rotation-schedule.ts'
 import { FINDINGS } from '../findings.ts'
 import type { SeedContext } from './reconciler.ts'
@@ -21,7 +22,7 @@ export class KeyRotation {
   #step: RotationStep = { type: 'idle' }
   /** True if the last pass has found this node leading, and ready to rotate. */
   #isConfirmed = false
-  #failure: string | undefined
+  #failure: Advised | undefined
 
   constructor(context: SeedContext) {
     this.#context = context
@@ -37,7 +38,10 @@ export class KeyRotation {
 
   get findings(): Finding[] {
     const step = this.#step
-    const why = step.type === 'wait' && step.isOverdue ? step.why : this.#failure
+    const why =
+      step.type === 'wait' && step.isOverdue
+        ? { message: step.why, remedy: step.remedy }
+        : this.#failure
     const isLeader = why !== undefined && this.#context.primary.status().isLeader
     return isLeader ? [FINDINGS['key-not-rotated']({ why })] : []
   }
@@ -56,7 +60,7 @@ export class KeyRotation {
     try {
       await membership.rotateIsolationKey()
     } catch (error) {
-      this.#failure = withRemedy(error)
+      this.#failure = explainError(error)
       throw error
     }
     logger.log('info', 'the isolation key was rotated by schedule')

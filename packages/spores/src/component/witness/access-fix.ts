@@ -1,5 +1,6 @@
 import { codeOf } from '@mycelium/component'
 import { shellWord } from '@mycelium/component/core'
+import { toDo } from '@mycelium/interface/errors'
 import { parsePlaceUrl } from '@mycelium/places'
 
 /** The directories that the node's systemd unit may hide. */
@@ -20,7 +21,7 @@ export function withAccessFix(url: string, error: unknown): string {
   const { message, cause } = error as Error
   const isUnit = process.env['SYSTEMD_EXEC_PID'] === String(process.pid)
   const fix = accessFix({ url, code: codeOf(cause), isUnit, uid: process.getuid?.() })
-  return fix === undefined ? message : `${message}. To do: ${fix}`
+  return fix === undefined ? message : toDo(message, fix)
 }
 
 /** Returns what gives the daemon access to a witness directory that it cannot use, if known. */

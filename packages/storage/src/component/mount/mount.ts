@@ -58,10 +58,9 @@ export async function mount(init: MountInit): Promise<Mounted> {
   const way = await chooseWay(as)
   await using files = await lockFiles(init)
   if (files.wereThere) {
-    throw new ConflictError(
-      `volume ${name} is mounted here, or an old mount was not cleaned up. ` +
-        `To do: mycelium volume unmount ${name}`,
-    )
+    throw new ConflictError(`volume ${name} is mounted here, or an old mount was not cleaned up`, {
+      remedy: `mycelium volume unmount ${name}`,
+    })
   }
   let attached: Attached | undefined
   try {
@@ -93,7 +92,9 @@ export async function unmount(
 ): Promise<{ wasMounted: boolean; isWhole: boolean }> {
   await using files = await lockFiles(init)
   if (!isRoot() && relaysOf(filesOfRoot(files)).length > 0)
-    throw new ConflictError(`root has mounted volume ${init.name}. To do: unmount it with sudo`)
+    throw new ConflictError(`root has mounted volume ${init.name}`, {
+      remedy: 'unmount it with sudo',
+    })
   if (init.force) endRelay(files)
   const isWorking = (): boolean => !init.force && !existsSync(files.failed)
   const hadRelay = relaysOf(files).length > 0

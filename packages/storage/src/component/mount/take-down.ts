@@ -2,6 +2,7 @@ import { constants } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { setTimeout } from 'node:timers/promises'
 import { codeOf, ConflictError } from '@mycelium/component'
+import { toDo } from '@mycelium/interface/errors'
 import { deviceOf, mounts, relaysOf } from './kernel.ts'
 import { isRoot, type MountFiles } from './mount-files.ts'
 import { run } from './programs.ts'
@@ -20,7 +21,9 @@ export async function takeDown(files: MountFiles): Promise<void> {
   for (const { source, target } of mounts()) {
     if (source !== device && source !== files.disk) continue
     if (mounts().find((top) => top.target === target)?.source !== source) {
-      throw new ConflictError(`something else is mounted over ${target}. To do: unmount that`)
+      throw new ConflictError(`something else is mounted over ${target}`, {
+        remedy: 'unmount that',
+      })
     }
     await unmountFolder(target)
   }
@@ -51,9 +54,10 @@ export function endRelay(files: MountFiles): void {
 async function unmountFolder(target: string): Promise<void> {
   await (isRoot() ? run('umount', [target]) : run('fusermount3', ['-u', target])).catch(
     (cause: Error) => {
-      throw new ConflictError(`${cause.message} To do: end what uses it (fuser -vm ${target})`, {
-        cause,
-      })
+      const remedy = `end what uses it (fuser -vm ${target})`
+      // The program ends its sentence itself.
+      const message = `${cause.message} ${toDo('', remedy)}`
+      throw new ConflictError({ message, remedy }, { cause })
     },
   )
 }
@@ -70,7 +74,9 @@ async function flushUnused(device: string, triesLeft = IN_USE_TRIES): Promise<vo
     if (codeOf(error) === 'EIO') return // A failed mount must be removable too.
     if (codeOf(error) !== 'EBUSY') throw error
     if (triesLeft <= 1)
-      throw new ConflictError(`${device} is still in use, perhaps in a container. To do: end that`)
+      throw new ConflictError(`${device} is still in use, perhaps in a container`, {
+        remedy: 'end that',
+      })
     await setTimeout(LETTING_GO.pauseMs)
     await flushUnused(device, triesLeft - 1)
   }

@@ -45,8 +45,8 @@ export function withNewSnapshot(
     others.filter((one) => one.reason === reason).length >= USER_SNAPSHOTS_MAX
   ) {
     throw new ConflictError(
-      `${disk.name} has ${USER_SNAPSHOTS_MAX} snapshots, which is the limit. ` +
-        `To do: mycelium snapshot rm ${disk.name} SNAPSHOT`,
+      `${disk.name} has ${USER_SNAPSHOTS_MAX} snapshots, which is the limit`,
+      { remedy: `mycelium snapshot rm ${disk.name} SNAPSHOT` },
     )
   }
   const stamp = new Date(now).toISOString().slice(0, 19).replace(/[-:]/g, '').replace('T', '-')

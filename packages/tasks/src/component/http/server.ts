@@ -140,7 +140,9 @@ class ApiServer implements TaskApiListener {
     if (caller === undefined) throw new ForbiddenError('only projects, VMs and pods submit tasks')
     const [namespace, name] = [this.#grants.namespaceOf(caller), granteeOf(caller)]
     if (namespace !== undefined) return namespace
-    throw new ForbiddenError(`${name} may not submit tasks. To do: mycelium task grant ${name}`)
+    throw new ForbiddenError(`${name} may not submit tasks`, {
+      remedy: `mycelium task grant ${name}`,
+    })
   }
 
   #auditRefusal(address: string, error: unknown): void {

@@ -60,6 +60,8 @@ const hostState = z.object({
   unfit: z.string().exactOptional(),
   /** True if the process ended before it had a role, or because of its disk. `text` says why. */
   hasFailed: z.boolean().exactOptional(),
+  /** The remedy that `text` shows after a failure. */
+  remedy: z.string().exactOptional(),
   /** The files of the disk were removed or replaced since it opened them. */
   isDiskMissing: z.boolean().exactOptional(),
   /** A request to the disk has waited for 10 s. It stays set if the guest was handed over then. */

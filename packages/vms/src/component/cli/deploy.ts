@@ -10,6 +10,7 @@ import {
   renderTable,
 } from '@mycelium/component/cli'
 import { parseYaml } from '@mycelium/component/yaml'
+import { toDo } from '@mycelium/interface/errors'
 import { execute, type CommandInput } from '../commands.ts'
 import { imageName } from '../images/commands.ts'
 import { memoryFor } from '../../core/vm-memory.ts'
@@ -91,13 +92,12 @@ async function deployAgain(
   const isChanged = options.replace === true && changes.length > 0
   if (isChanged) checkUnowned(existing)
   else if (changes.some(({ isConflict }) => isConflict)) {
-    throw new ConflictError(
-      `there is a VM ${name} already, with other settings: ${differences}. ` +
-        'To do: see --plan, and give --replace',
-    )
+    throw new ConflictError(`there is a VM ${name} already, with other settings: ${differences}`, {
+      remedy: 'see --plan, and give --replace',
+    })
   }
   const vm = isChanged ? await replaceVm(call, existing, review) : existing
-  const kept = differences && !isChanged && `${name} keeps ${differences}. To do: give --replace`
+  const kept = differences && !isChanged && toDo(`${name} keeps ${differences}`, 'give --replace')
   const all = [...warnings, ...review.warnings, ...(kept ? [kept] : []), ...(vm.warnings ?? [])]
   const outcome = isChanged ? 'changed' : 'unchanged'
   context.result('mycelium.deploy/1', { outcome, vm, changes, warnings: all }, () => [

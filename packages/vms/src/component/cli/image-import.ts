@@ -82,7 +82,7 @@ export async function importImage(
   return await importIncoming(input, { paths, signal }).catch((cause: unknown) => {
     if (!String(cause).includes('format: must be one of')) throw cause
     const reason = 'the node runs a release that cannot boot a disk by its own loader'
-    throw new NotReadyError(`${reason}. To do: upgrade it`, { cause })
+    throw new NotReadyError(reason, { cause, remedy: 'upgrade it' })
   })
 }
 

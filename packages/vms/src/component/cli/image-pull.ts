@@ -18,6 +18,7 @@ import {
   pullImage,
   type RegistryLogin,
 } from '@mycelium/images'
+import { advise } from '@mycelium/interface/errors'
 import { execute, type CommandResult } from '../commands.ts'
 import { imageName } from '../images/commands.ts'
 import { openIncoming } from './incoming.ts'
@@ -49,8 +50,7 @@ export async function pullAndImport(
   const { images } = await execute('image.list', {}, { paths, signal })
   if (images.some((image) => image.name === name)) {
     const error = new ImageExistsError(name)
-    error.message += '. To do: remove it, or give --as NAME'
-    throw error
+    throw Object.assign(error, advise(error.message, 'remove it, or give --as NAME'))
   }
   const login = await loginFor(reference, given, context)
   await using incoming = await openIncoming(paths.dataFolder, signal)
@@ -65,7 +65,7 @@ export async function pullAndImport(
         )
       }
       const fix = cause instanceof ImagePullError && fixFor(cause, login)
-      if (fix) cause.message += `. To do: ${fix}`
+      if (fix) Object.assign(cause, advise(cause.message, fix))
       throw cause
     },
   )

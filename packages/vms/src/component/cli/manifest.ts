@@ -1,6 +1,7 @@
 /** Converts a manifest into the input of `vm.create`, with warnings about unsupported settings. */
 import { UsageError } from '@mycelium/component'
 import { numberOf, switchOf, unquoted } from '@mycelium/component/core'
+import { toDo } from '@mycelium/interface/errors'
 import * as z from 'zod'
 import { DISK_MEBIBYTES_MAX, SURVIVALS, VM_COMMANDS, vmName, vmPacing } from '../commands.ts'
 import { imageName } from '../images/commands.ts'
@@ -220,7 +221,7 @@ const ENDOPHYTE_VM: ManifestForm = {
       HUGE_PAGES,
       {
         schema: yesOrNo,
-        instead: `replication tracks writes in pages of 4 KiB. To do: set ${SURVIVE}: disk`,
+        instead: toDo('replication tracks writes in pages of 4 KiB', `set ${SURVIVE}: disk`),
         isMet: (value, all) => value === false || all.get(SURVIVE) === 'disk',
       },
     ],
@@ -297,7 +298,7 @@ function whyNotCustomized(
   const unmet = `${CUSTOMIZATION}: ${shown(values.get(CUSTOMIZATION))} cannot be met here`
   if (values.has(CLOUD_INIT)) return `${unmet}: cloudInit is used instead`
   if (userData !== undefined) return undefined
-  return `${unmet}: no such file of user data is next to the manifest. To do: add it, or cloudInit`
+  return toDo(`${unmet}: no such file of user data is next to the manifest`, 'add it, or cloudInit')
 }
 
 function cloudOf(values: ReadonlyMap<string, unknown>, userData: string | undefined): CloudFields {

@@ -1,5 +1,6 @@
 /** Compares a manifest with the network, and changes its VM, for `deploy` and Kubernetes. */
 import { ConflictError, NotReadyError } from '@mycelium/component'
+import { toDo } from '@mycelium/interface/errors'
 import type { CommandInput, CommandOptions, CommandResult } from '../commands.ts'
 import {
   changeInputOf,
@@ -59,7 +60,7 @@ function unmetByOldDaemon(asked: NewVm): Unmet[] {
     ...unknown.map((setting) => ({ setting })),
   ].map((one) => ({
     ...one,
-    why: `${one.setting}: ignored, because ${OLD_DAEMON}. To do: ${RESTART}`,
+    why: toDo(`${one.setting}: ignored, because ${OLD_DAEMON}`, RESTART),
   }))
 }
 
@@ -75,9 +76,9 @@ export async function replaceVm(
   const { name, backups: standbyCount } = wanted
   const fixed = changes.filter(({ effect }) => effect === 'never').map(describeDifference)
   if (fixed.length > 0) {
-    throw new ConflictError(
-      `${name} has ${fixed.join(', ')}, which cannot be changed. To do: choose another name`,
-    )
+    throw new ConflictError(`${name} has ${fixed.join(', ')}, which cannot be changed`, {
+      remedy: 'choose another name',
+    })
   }
   if (plan.unmet === undefined) throw new NotReadyError(OLD_DAEMON, { fix: RESTART })
   const { vm } = await call('vm.change', changeInputOf(existing, wanted))

@@ -4,8 +4,10 @@ import { type ActorOptions, ConflictError, NotReadyError, UsageError } from '@my
 import { changeRules, DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import { hostArchitecture } from '@mycelium/images'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
+import { type Advised, advisedOf } from '@mycelium/interface/errors'
 import { checkPrivate } from '@mycelium/lan'
 import { hostOf, macOf, planVmNetwork, type VmNetworkPlan } from '@mycelium/lan/core'
+import { lackFields } from '../../core/plan-lacks.ts'
 import type { CommandInput, CommandResult } from '../commands.ts'
 import { describeMissingPasst } from '../../core/missing-passt.ts'
 import { describeLack, whyNotNew } from '../../core/plan-vm-hosts.ts'
@@ -233,11 +235,11 @@ export async function vmPlan(
 }
 
 /** Returns a handler that adds refusals to the list, and throws other errors. */
-function noteIn(lacks: string[]): (error: unknown) => undefined {
+function noteIn(lacks: Advised[]): (error: unknown) => undefined {
   return (error) => {
     const isRefusal = [NotReadyError, UsageError, ConflictError].some((one) => error instanceof one)
     if (!isRefusal) throw error
-    lacks.push((error as Error).message)
+    lacks.push(advisedOf(error))
   }
 }
 
@@ -248,9 +250,9 @@ async function planChange(
 ): Promise<CommandResult<'vm.plan'>> {
   const unmet = await unmetOfExisting(vms, asked, vm)
   const input = changeInputOf(await describeNow(vms, vm), withoutUnmet(asked, unmet))
-  const lacks: string[] = []
+  const lacks: Advised[] = []
   await checkChange(vms, vm, withChanges(vm, input)).catch(noteIn(lacks))
-  return { hosts: vm.hosts, lacks, unmet }
+  return { hosts: vm.hosts, ...lackFields(lacks), unmet }
 }
 
 async function planNew(
@@ -258,7 +260,7 @@ async function planNew(
   input: CommandInput<'vm.plan'>,
   options: AbortOptions,
 ): Promise<CommandResult<'vm.plan'>> {
-  const lacks: string[] = []
+  const lacks: Advised[] = []
   const note = noteIn(lacks)
   await vms.images
     .findMade(input.image, input)
@@ -292,7 +294,7 @@ async function planNew(
   const unable = unableOf({ ...input, hosts }, plan?.candidates ?? [])
   return {
     hosts,
-    lacks,
+    ...lackFields(lacks),
     unable,
     noWayOut,
     ...(plan && costsOf(input, plan)),

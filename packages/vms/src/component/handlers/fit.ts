@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { ownLoaderOf } from '@mycelium/images'
+import { toDo } from '@mycelium/interface/errors'
 import type { CommandInput } from '../commands.ts'
 import { diskBytesOf } from '../../core/disk-growth.ts'
 import type { VmDefinition } from '../definition.ts'
@@ -15,8 +16,8 @@ import type { VmManager } from '../manager/vm-manager.ts'
 type NewVm = CommandInput<'vm.create'>
 
 const MEBIBYTE = 2 ** 20
-const FIRST_BOOT = 'it cannot be changed once the VM exists. To do: change it in the guest'
-const TOO_OLD = 'some hosts or gateways run an older release. To do: update mycelium there'
+const FIRST_BOOT = toDo('it cannot be changed once the VM exists', 'change it in the guest')
+const TOO_OLD = toDo('some hosts or gateways run an older release', 'update mycelium there')
 
 /** What the image and the hosts of a VM allow. */
 interface Limits {
@@ -96,7 +97,7 @@ export async function unmetOfExisting(
 function unmetOf(input: NewVm, limits: Limits): Unmet[] {
   const { cpus, image } = input
   const { cpusMax, hasOwnLoader, isCurrent, vm } = limits
-  const ourKernel = !hasOwnLoader && `${image} boots our kernel. To do: import it with --boot`
+  const ourKernel = !hasOwnLoader && toDo(`${image} boots our kernel`, 'import it with --boot')
   const whyNotSeeded = (field: 'cloudInit' | 'sshKeys') =>
     ourKernel || (vm && !isDeepStrictEqual(vm[field], input[field]) && FIRST_BOOT)
   const reasons = [
@@ -120,7 +121,7 @@ function whyNotSized(
   { image, survive, diskMebibytes = 0 }: NewVm,
   { diskBytes, isCurrent, hasOwnLoader }: Limits,
 ): string | undefined {
-  if (diskBytes === undefined) return `${image} has no disk. To do: import it with --disk`
+  if (diskBytes === undefined) return toDo(`${image} has no disk`, 'import it with --disk')
   const least = Math.ceil(diskBytes / MEBIBYTE)
   if (diskMebibytes < least) return `the disk has ${least} MiB, and can only grow`
   return isCurrent || hasOwnLoader || survive === 'disk' ? undefined : TOO_OLD

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
+import { toDo } from '@mycelium/interface/errors'
 import { delayTroubleOf } from '../../core/delay-texts.ts'
 import type { CommandInput, CommandResult } from '../commands.ts'
 import { undone } from '../../core/conversion.ts'
@@ -426,10 +427,7 @@ export async function describeNow(
   const broken = rules ? vms.placement.brokenRules(definition) : []
   const isProject = definition.belongsTo?.startsWith('project ')
   const troubles = [broken, delayTroubleOf({ ...vm, isProject }) ?? []].flat()
-  const warnings = [
-    ...(vm.warnings ?? []),
-    ...troubles.map((one) => `${one.message}. To do: ${one.fix}`),
-  ]
+  const warnings = [...(vm.warnings ?? []), ...troubles.map((one) => toDo(one.message, one.fix))]
   return { ...vm, ...(rules && { rules }), ...(warnings.length > 0 && { warnings }) }
 }
 

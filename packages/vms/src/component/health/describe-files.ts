@@ -1,5 +1,6 @@
 /** Turns the hosts' reports on a VM's files into parts of its status. */
 import type { NodeId, UnixMs } from '@mycelium/interface'
+import { advise, type Advised } from '@mycelium/interface/errors'
 import type { VmDefinition } from '../definition.ts'
 import type { VmState } from '../leases/vm-view.ts'
 import type { FileReport } from './file-reports.ts'
@@ -74,9 +75,9 @@ export function describeFiles(
   vm: Hosted,
   state: VmState,
   reporting: readonly ReportingHost[],
-): readonly string[] {
+): readonly (string | Advised)[] {
   if (state !== 'running' && isDiskLost(vm, reporting)) {
-    return [`no host has a complete copy of its disk. To do: ${fixOfLostDisk(vm, reporting)}`]
+    return [advise('no host has a complete copy of its disk', fixOfLostDisk(vm, reporting))]
   }
   return vm.hosts.flatMap((node) => {
     const host = reporting.find((one) => one.node === node)

@@ -1,7 +1,8 @@
 import type { ServiceReport } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
+import { toDo } from '@mycelium/interface/errors'
 import { delayTroubleOf } from '../../core/delay-texts.ts'
-import { serviceStateOf } from '../../core/service-state.ts'
+import { serviceMessageOf, serviceStateOf } from '../../core/service-state.ts'
 import { describeNow } from '../handlers/lifecycle.ts'
 import type { VmManager } from '../manager/vm-manager.ts'
 
@@ -12,12 +13,14 @@ export async function surveyVms(vms: VmManager, options: AbortOptions): Promise<
   return await Promise.all(
     own.map(async (definition) => {
       const vm = await describeNow(vms, definition)
-      const { name, node, protectedBy: standbys, message } = vm
+      const { name, node, protectedBy: standbys } = vm
       const details = `mycelium vm show ${name}`
       const trouble = delayTroubleOf(vm)
       return {
-        ...{ kind: 'VM', name, state: serviceStateOf(vm), node, standbys, message, details },
-        ...(trouble && { [trouble.kind]: `${trouble.message}. To do: ${trouble.fix}` }),
+        ...{ kind: 'VM', name, state: serviceStateOf(vm), node, standbys, details },
+        ...serviceMessageOf(vm),
+        ...(trouble && { [trouble.kind]: toDo(trouble.message, trouble.fix) }),
+        ...(trouble && { remedies: { [trouble.kind]: trouble.fix } }),
       }
     }),
   )

@@ -1,4 +1,4 @@
-import { withRemedy } from '@mycelium/component'
+import { explainError } from '@mycelium/component'
 import type { Stall } from '@mycelium/component/core'
 import { watchStalls } from '@mycelium/component/diagnostics'
 import { POWER_BUTTON_MS } from '@mycelium/endophyte'
@@ -294,7 +294,7 @@ class HostProcess implements AsyncDisposable {
       (reason) => this.#reporter.ended(reason),
       (error: unknown) =>
         this.#reporter.failed(
-          withRemedy(error, (one) => remedyOfVms(one, this.#setup?.disk?.folder)),
+          explainError(error, (one) => remedyOfVms(one, this.#setup?.disk?.folder)),
         ),
     )
     void this.#running.then(() => this.end())

@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util'
-import { withRemedy } from '@mycelium/component'
+import { explainError } from '@mycelium/component'
 import type { Stall } from '@mycelium/component/core'
 import { createLineSink, withoutBlocking } from '@mycelium/component/diagnostics'
 import { diskRefusalOf } from '@mycelium/disk'
 import { type EndophyteHost, MachineStateError } from '@mycelium/endophyte'
 import type { Clock } from '@mycelium/interface'
-import { messageOf } from '@mycelium/interface/errors'
+import { type Advised, messageOf } from '@mycelium/interface/errors'
 import type { FailingConnection, PortRange } from '@mycelium/interface/net'
 import { pause } from '@mycelium/interface/system'
 import type { FromHost, HostState, Takeover } from '../channels/host-wire.ts'
@@ -78,15 +78,15 @@ export class StateReporter {
 
   /** @param reason - undefined if the VM was stopped here */
   ended(reason: unknown): void {
-    if (diskRefusalOf(reason)) return this.failed(withRemedy(reason))
+    if (diskRefusalOf(reason)) return this.failed(explainError(reason))
     const text = messageOf(reason ?? 'the VM was stopped')
     const unfit = reason instanceof MachineStateError ? { unfit: lineOf(reason.reason) } : {}
     this.#change({ role: 'ended', text, ...unfit })
   }
 
-  /** @param text - why this host could not take or keep its role */
-  failed(text: string): void {
-    this.#change({ role: 'ended', text, hasFailed: true })
+  /** Reports why this host could not take or keep its role. */
+  failed({ message: text, remedy }: Advised): void {
+    this.#change({ role: 'ended', text, hasFailed: true, ...(remedy && { remedy }) })
   }
 
   /** Reports a port of this process that lies outside the range that it was given. */

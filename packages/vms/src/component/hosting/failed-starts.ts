@@ -28,6 +28,7 @@ const NAMED_MAX = 16
 
 interface Refusal {
   readonly why: string
+  readonly remedy: string | undefined
   readonly at: MonotonicMs
 }
 
@@ -46,12 +47,12 @@ export class FailedStarts {
     this.#clock = clock
   }
 
-  add(guest: Guest, why: string): void {
+  add(guest: Guest, why: string, remedy?: string): void {
     const key = keyOf(guest)
     const at = this.#clock.now()
     if (at < (this.#all.get(key)?.at ?? -Infinity) + UNCHANGED_MS) return
     this.#all.delete(key) // moves it to the end
-    this.#all.set(key, { why, at })
+    this.#all.set(key, { why, remedy, at })
     const [oldest] = this.#all.keys()
     if (this.#all.size > NAMED_MAX && oldest !== undefined) this.#all.delete(oldest)
   }
@@ -73,8 +74,11 @@ export class FailedStarts {
   get details(): ServiceDetails {
     const valid = [...this.#all].filter(([, refusal]) => this.#isValid(refusal))
     if (valid.length === 0) return {}
+    const entry = (key: string, text: string): string => `${key} ${text}`.slice(0, DETAIL_CHARS_MAX)
+    const remedies = valid.flatMap(([key, { remedy }]) => (remedy ? entry(key, remedy) : []))
     return {
-      [this.#kind]: valid.map(([key, { why }]) => `${key} ${why}`.slice(0, DETAIL_CHARS_MAX)),
+      [this.#kind]: valid.map(([key, { why }]) => entry(key, why)),
+      ...(remedies.length > 0 && { [`${this.#kind}-remedy`]: remedies }),
     }
   }
 
@@ -83,11 +87,11 @@ export class FailedStarts {
   }
 }
 
-/** Returns the reason that a node advertises for not starting a guest, if any. */
+/** Returns the reason that a node advertises for not starting a guest, or its remedy. */
 export function refusalIn(
   details: ServiceDetails | undefined,
   guest: Guest,
-  kind: Kind = 'refused',
+  kind: Kind | `${Kind}-remedy` = 'refused',
 ): string | undefined {
   const start = `${keyOf(guest)} `
   return details?.[kind]?.find((one) => one.startsWith(start))?.slice(start.length)

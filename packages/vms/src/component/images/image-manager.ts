@@ -17,6 +17,7 @@ import {
   type OwnLoaderSource,
 } from '@mycelium/images'
 import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
+import { toDo } from '@mycelium/interface/errors'
 import { Serial } from '@mycelium/interface/serial'
 import { incomingFolder } from '../folders.ts'
 import { diskBytesFor } from '../own-loader/plan.ts'
@@ -168,7 +169,7 @@ export class ImageManager implements AsyncDisposable {
       await probeApt().catch(() => prepareComposeGuest({ renew: false }))
     } catch (error) {
       if (!(error instanceof GuestImageError)) throw error
-      throw new NotReadyError(`this node cannot create it: ${error.reason}. To do: ${error.fix}`)
+      throw new NotReadyError(`this node cannot create it: ${error.reason}`, { remedy: error.fix })
     }
   }
 
@@ -336,8 +337,8 @@ function inUsersWords(error: ImageRefusedError, { origin, boot }: ImportInit): I
   const { path, reason, hint, cause } = error
   const option =
     hint && ('format' in hint ? `--format ${hint.format}` : `--root ${hint.rootDevice}`)
-  const fix = option === undefined ? '' : `. To do: give ${option}${boot ? ' without --boot' : ''}`
-  return new ImageRefusedError(origin ?? path, `${reason}${fix}`, { cause })
+  const fix = option && `give ${option}${boot ? ' without --boot' : ''}`
+  return new ImageRefusedError(origin ?? path, toDo(reason, fix), { cause })
 }
 
 /** @throws {UsageError} a kernel has no initrd, or `boot` would have no effect */

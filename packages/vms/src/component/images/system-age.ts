@@ -1,5 +1,6 @@
 /** Reports the age of a project's kernel and engine. */
 import type { Finding } from '@mycelium/component'
+import { toDo } from '@mycelium/interface/errors'
 import type { VmDefinition } from '../definition.ts'
 import { FINDINGS } from '../findings.ts'
 import { COMPOSE, type ImageManager } from './image-manager.ts'
@@ -38,6 +39,6 @@ export function describeSystemAge(
   const systemAgeDays = ageOf(deps, vm)
   if (systemAgeDays === undefined) return {}
   const [advice] = updateAdvice(deps, vm)
-  const updateDue = advice && `An update is due: ${advice.message}. To do: ${advice.fix}`
+  const updateDue = advice && toDo(`An update is due: ${advice.message}`, advice.fix)
   return { systemAgeDays, ...(updateDue && { updateDue }) }
 }

@@ -80,7 +80,7 @@ async function chooseCopy(
   checkBootable(vm)
   if (vm.volume) {
     const fix = `stop it, run mycelium volume accept-loss ${volumeNameOf(vm)}, and start it`
-    throw new UsageError(`the disk of ${name} is a volume. To do: ${fix}`)
+    throw new UsageError(`the disk of ${name} is a volume`, { remedy: fix })
   }
   if (!vm.disk) throw new UsageError(`${name} has no disk`)
   const { active } = await deps.vms.leases.view(name)
@@ -88,9 +88,9 @@ async function chooseCopy(
   const { copies, current, failures } = await surveyCopies(deps, vm, signal)
   if (current !== undefined) {
     const next = vm.isStopped ? `mycelium vm start ${name}` : 'wait, since it boots by itself'
-    throw new ConflictError(
-      `${current} has all data of ${name}, so there is no loss to accept. To do: ${next}`,
-    )
+    throw new ConflictError(`${current} has all data of ${name}, so there is no loss to accept`, {
+      remedy: next,
+    })
   }
   const chosen = newestOf(copies.filter(({ node }) => from === undefined || node === from))
   if (chosen) return chosen

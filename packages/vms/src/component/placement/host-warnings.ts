@@ -1,6 +1,7 @@
 /** Warnings about hosts that serve a VM worse than its owner expects. */
 import { hostArchitecture } from '@mycelium/images'
 import type { NodeId } from '@mycelium/interface'
+import { toDo } from '@mycelium/interface/errors'
 import { guestFirst, mayJoin, whyNotNew } from '../../core/plan-vm-hosts.ts'
 import { type GuestSize, memoryFor } from '../../core/vm-memory.ts'
 import type { VmDefinition } from '../definition.ts'
@@ -58,9 +59,12 @@ function whyPaused(vm: PlacedVm, known: readonly KnownHost[]): string[] {
   const cost = (vm.survive ?? 'memory') === 'memory' ? hashCostOf(vm, known) : undefined
   if (cost === undefined) return []
   return [
-    `each checkpoint pauses the guest for up to ${cost.pauseMs} ms, and each response waits for ` +
-      `one. On ${cost.nodes.join(', ')} changed pages are found only by hashing all ` +
-      `${vm.memoryMebibytes} MiB. To do: see what doctor says there, or choose --survive disk`,
+    toDo(
+      `each checkpoint pauses the guest for up to ${cost.pauseMs} ms, and each response waits ` +
+        `for one. On ${cost.nodes.join(', ')} changed pages are found only by hashing all ` +
+        `${vm.memoryMebibytes} MiB`,
+      'see what doctor says there, or choose --survive disk',
+    ),
   ]
 }
 
@@ -73,8 +77,11 @@ function whyConfined({ hosts, backups }: PlacedVm, candidates: readonly KnownHos
   const spare = candidates.filter((one) => !present.includes(one) && !whyNotNew(one))
   if (spare.every(isNear)) return []
   return [
-    `a standby is missing, and stays in the site ${guest.siting.site}. To do: start a machine or ` +
-      'free memory there, or accept the delay to another site with --sites spread',
+    toDo(
+      `a standby is missing, and stays in the site ${guest.siting.site}`,
+      'start a machine or ' +
+        'free memory there, or accept the delay to another site with --sites spread',
+    ),
   ]
 }
 
@@ -85,10 +92,10 @@ export function whyCrowded(vm: PlacedVm, known: readonly KnownHost[]): string[] 
     if (keptMebibytes !== undefined || othersMebibytes === undefined) return []
     const needed = memoryFor(vm, index === 0 ? 'active' : 'backup')
     if (needed + othersMebibytes <= freeMebibytes) return []
-    return (
+    return toDo(
       `the guest may need ${needed} MiB on ${node}, but other programs use ${othersMebibytes} of ` +
-      `the ${freeMebibytes} MiB that are not reserved, and could be killed. ` +
-      'To do: end some, or choose a smaller size'
+        `the ${freeMebibytes} MiB that are not reserved, and could be killed`,
+      'end some, or choose a smaller size',
     )
   })
 }
@@ -98,8 +105,10 @@ function whyNoTarget(vm: PlacedVm, known: readonly KnownHost[]): string[] {
   const nodes = hostsOf(vm, known).flatMap((one) => (one.ignoresMaxDelay ? one.node : []))
   if (nodes.length === 0) return []
   return [
-    `--max-delay has no effect while the guest runs on ${nodes.join(' or ')}. ` +
-      'To do: update mycelium there',
+    toDo(
+      `--max-delay has no effect while the guest runs on ${nodes.join(' or ')}`,
+      'update mycelium there',
+    ),
   ]
 }
 
@@ -112,7 +121,7 @@ function whyEmulated(vm: PlacedVm, hosts: readonly KnownHost[]): string[] {
       reason: 'no KVM',
       fix: 'see what doctor says there',
     }
-    const cause = `${reason}. To do: ${fix}`
+    const cause = toDo(reason, fix)
     nodesByCause.set(cause, [...(nodesByCause.get(cause) ?? []), node])
   }
   return [...nodesByCause].map(([cause, nodes]) => `${EMULATED}. On ${nodes.join(', ')}: ${cause}`)
@@ -143,7 +152,7 @@ function whyKvmIsNotShared(vm: PlacedVm, hosts: readonly KnownHost[]): string[] 
   if (obstacles.length === 0) {
     const areAllReady = hosts.filter(({ abilities }) => abilities).length === vm.hosts.length
     if (isReplicated || !areAllReady || hosts.length === 0) return []
-    return [`${EMULATED}. Its hosts can use KVM by now. To do: stop it, and start it again`]
+    return [toDo(`${EMULATED}. Its hosts can use KVM by now`, 'stop it, and start it again')]
   }
   const steps = [
     ...(hosts.some((host) => host.needsNamedCpu) ? ['update mycelium on its hosts'] : []),
@@ -153,7 +162,7 @@ function whyKvmIsNotShared(vm: PlacedVm, hosts: readonly KnownHost[]): string[] 
     ...(steps.length > 0 ? [steps.join(' and ')] : []),
     'add a node like the others, or create the VM with fewer --standbys',
   ].join(', or ')
-  return obstacles.map((why) => `${EMULATED}. ${why}. To do: ${fix}`)
+  return obstacles.map((why) => toDo(`${EMULATED}. ${why}`, fix))
 }
 
 /** Returns a sentence for each of these hosts that could not share the VM under KVM. */

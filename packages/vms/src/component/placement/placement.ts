@@ -171,12 +171,14 @@ export class Placement {
       const { details } = offers.get(candidate.node) ?? {}
       const unfit = refusalIn(details, definition)
       const failure = refusalIn(details, definition, 'failed')
+      const remedy = refusalIn(details, definition, 'failed-remedy')
       const files = reportIn(details, definition.id)
       const untuned = definition.isStopped ? undefined : refusalIn(details, definition, 'untuned')
       const delay = delaysIn(details).get(definition.name)
       const found = {
         ...(unfit && { unfit }),
         ...(failure && { failure }),
+        ...(remedy && { remedy }),
         ...(delay && { delay }),
         ...(isAwaitedIn(details, definition.name) && { awaitsMemory: true }),
       }

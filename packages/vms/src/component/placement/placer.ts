@@ -92,12 +92,12 @@ async function moveHost(
   if (kind === 'guest') await vmMigrate(vms, { name, to }, options)
   const { active } = await untilInSync(vms, during, hosts, options)
   if (active === from)
-    throw new ConflictError(`${name} has failed over to ${from}. To do: ${AGAIN}`)
+    throw new ConflictError(`${name} has failed over to ${from}`, { remedy: AGAIN })
   if (isNew) await setHosts(vms, during, { hosts, extraHost: undefined }, options)
 }
 
 const hostsChanged = (name: string): Error =>
-  new ConflictError(`${name} was stopped, or its hosts have changed. To do: ${AGAIN}`)
+  new ConflictError(`${name} was stopped, or its hosts have changed`, { remedy: AGAIN })
 
 function isUnchanged(before: VmDefinition, now: VmDefinition | undefined): boolean {
   return now?.id === before.id && !now.isStopped && now.hosts.join() === before.hosts.join()

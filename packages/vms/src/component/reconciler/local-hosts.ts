@@ -3,11 +3,12 @@ import { createPublicKey } from 'node:crypto'
 import { once } from 'node:events'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isAnswering, type NodeContext, NotReadyError, withRemedy } from '@mycelium/component'
+import { explainError, isAnswering, type NodeContext, NotReadyError } from '@mycelium/component'
 import type { Stall } from '@mycelium/component/core'
 import type { PeerRequestDeps } from '@mycelium/component/peers'
 import type { BootImage } from '@mycelium/images'
 import type { BulkChannel, Logger, MonotonicMs, NodeId, UnixMs } from '@mycelium/interface'
+import type { Advised } from '@mycelium/interface/errors'
 import { delegateLinks, DELEGATION_MS_MAX, type UnixChannels } from '@mycelium/rhizomorph'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { alertOf } from '../../core/vm-figures.ts'
@@ -300,7 +301,7 @@ export class LocalHosts implements AsyncDisposable {
     wanted.restartMs = Math.min(2 * wanted.restartMs, RESTART_MS_MAX)
     this.#spawn(wanted)
       .catch((error: unknown) => {
-        this.#failed(wanted, 'the host of a VM is not started', withRemedy(error, remedyOfVms))
+        this.#failed(wanted, 'the host of a VM is not started', explainError(error, remedyOfVms))
       })
       .finally(() => {
         wanted.isStarting = false
@@ -360,14 +361,14 @@ export class LocalHosts implements AsyncDisposable {
       },
       (error: unknown) => {
         wanted.setUpAt = NEVER
-        this.#failed(wanted, 'no image or user data for a VM', withRemedy(error, remedyOfVms))
+        this.#failed(wanted, 'no image or user data for a VM', explainError(error, remedyOfVms))
       },
     )
   }
 
-  #failed({ definition }: Wanted, event: string, error: string): void {
+  #failed({ definition }: Wanted, event: string, { message: error, remedy }: Advised): void {
     this.#deps.logger.log('warn', event, { vm: definition.name, error })
-    this.#deps.failures.add(definition, error)
+    this.#deps.failures.add(definition, error, remedy)
   }
 
   // ---- control channel
@@ -418,13 +419,14 @@ export class LocalHosts implements AsyncDisposable {
     const { logger, failures } = this.#deps
     if (message.type === 'takeover') this.#tookOver(vm, message.takeover)
     if (message.type !== 'state') return
-    const { role, text, unfit, hasFailed, stall } = message.state
+    const { role, text, remedy, unfit, hasFailed, stall } = message.state
     if (stall) this.#deps.recordStall?.(`the host of ${vm}`, stall)
     logger.log('debug', 'VM', { vm, role, text })
     this.#deps.stateChanged(vm, message.state)
     const wanted = this.#wanted.get(vm)
     if (wanted && role === 'backup') wanted.wasStandby = true
-    if (wanted && hasFailed) this.#failed(wanted, 'the host of a VM has failed', text)
+    if (wanted && hasFailed)
+      this.#failed(wanted, 'the host of a VM has failed', { message: text, remedy })
     if (wanted && unfit !== undefined) {
       logger.log('warn', 'a VM cannot be resumed here', { vm, why: unfit })
       this.#deps.refusals.add(wanted.definition, unfit)

@@ -205,6 +205,8 @@ export const vm = z.lazy(() =>
     epoch: z.string(),
     /** Its status, as a message for users. */
     message: z.string(),
+    /** The first remedy that the message shows. */
+    remedy: z.string().optional(),
   }),
 )
 

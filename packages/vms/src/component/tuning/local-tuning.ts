@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { codeOf } from '@mycelium/component'
 import type { Clock } from '@mycelium/interface'
-import { messageOf } from '@mycelium/interface/errors'
+import { messageOf, toDo } from '@mycelium/interface/errors'
 import { allowedCpusIn, hugePartIn, type PinnedGuest, planPinning } from '../../core/host-tuning.ts'
 import type { VmDefinition } from '../definition.ts'
 import type { FailedStarts } from '../hosting/failed-starts.ts'
@@ -83,13 +83,17 @@ async function pin(
       await promisify(execFile)('taskset', ['-pc', wanted, `${thread}`], { timeout: CHECK_MS })
     } catch (error) {
       const why = messageOf(error).trim().split('\n').at(-1)
-      return `its vCPUs are not pinned: ${why}. To do: check that taskset of util-linux works there`
+      return toDo(
+        `its vCPUs are not pinned: ${why}`,
+        'check that taskset of util-linux works there',
+      )
     }
   }
   if (threads.every((thread) => plan.has(thread))) return undefined
-  return (
+  return toDo(
     `its vCPUs are not pinned, because the pinned VMs need more than the ${cpus.length} CPUs ` +
-    'there. To do: lower cpuCores, or move a VM away'
+      'there',
+    'lower cpuCores, or move a VM away',
   )
 }
 
@@ -98,8 +102,9 @@ async function checkHugePages({ vm, pid }: TunedGuest): Promise<string | undefin
   const part = hugePartIn(await readFile(`/proc/${pid}/smaps`, 'utf8'), vm.memoryMebibytes)
   if (part >= HUGE_PART_MIN) return undefined
   // The text has no figure, because each new text is a write to the shared state.
-  return (
-    `${part === 0 ? 'none' : 'only a part'} of its memory has huge pages. To do: write madvise ` +
-    'to enabled and defrag in /sys/kernel/mm/transparent_hugepage, free memory, and boot it again'
+  return toDo(
+    `${part === 0 ? 'none' : 'only a part'} of its memory has huge pages`,
+    'write madvise to enabled and defrag in /sys/kernel/mm/transparent_hugepage, free memory, ' +
+      'and boot it again',
   )
 }

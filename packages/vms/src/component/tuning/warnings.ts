@@ -1,3 +1,4 @@
+import { toDo } from '@mycelium/interface/errors'
 import type { VmDefinition } from '../definition.ts'
 import type { KnownHost } from '../placement/fit-hosts.ts'
 
@@ -16,9 +17,11 @@ export function tuningWarnings(
   const rebalance = 'and run mycelium rebalance'
   return [
     ...hosts.flatMap(({ node, untuned }) => (untuned ? `on ${node} ${untuned}` : [])),
-    shared && `it is not dedicated: other VMs are on ${shared}. To do: add machines, ${rebalance}`,
+    shared && toDo(`it is not dedicated: other VMs are on ${shared}`, `add machines, ${rebalance}`),
     near &&
-      `it is not spread: ${near} are not in different zones. ` +
-        `To do: give machines different values of the setting zone, ${rebalance}`,
+      toDo(
+        `it is not spread: ${near} are not in different zones`,
+        `give machines different values of the setting zone, ${rebalance}`,
+      ),
   ].flatMap((line) => line || [])
 }

@@ -87,11 +87,16 @@ async function askUntilLate(
   for (;;) {
     signal.throwIfAborted()
     const answer = await askOnce(near, vm, { ...known, ...request }, signal).catch(
-      (error: unknown) => ({ why: `the daemon does not answer: ${String(error)}`, isFinal: false }),
+      (error: unknown) => ({
+        why: `the daemon does not answer: ${String(error)}`,
+        remedy: undefined,
+        isFinal: false,
+      }),
     )
     if (!('why' in answer)) return answer
     const isLate = clock.now() >= until && (!isRunning || hasStandby())
-    if (answer.isFinal || isLate) throw new DiskError(answer.why)
+    if (answer.isFinal || isLate)
+      throw new DiskError({ message: answer.why, remedy: answer.remedy })
     await pause(RETRY_MS, signal, clock)
   }
 }

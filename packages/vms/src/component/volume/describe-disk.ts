@@ -1,11 +1,12 @@
 /** Turns the state of a VM's volume into parts of the VM's status. */
+import { advise, type Advised, prefixed } from '@mycelium/interface/errors'
 import type { VolumeView } from '@mycelium/storage/component'
 import type { VmDefinition } from '../definition.ts'
 import type { VmState } from '../leases/vm-view.ts'
 
 export type DiskView = Pick<
   VolumeView,
-  'sizeBytes' | 'state' | 'message' | 'copies' | 'usedOn' | 'isOpening' | 'cephNodes'
+  'sizeBytes' | 'state' | 'message' | 'remedy' | 'copies' | 'usedOn' | 'isOpening' | 'cephNodes'
 >
 
 /**
@@ -46,15 +47,15 @@ export function diskMessage(
   }: Pick<VmDefinition, 'name' | 'volume' | 'conversion'> & Partial<Pick<VmDefinition, 'hosts'>>,
   state: VmState,
   disk: DiskView | undefined,
-): string | undefined {
+): string | Advised | undefined {
   if (conversion) return `its data is being copied for --survive ${conversion.to}`
   if (volume === undefined) return undefined
-  if (volume.stage === 'removed') return `half deleted. To do: mycelium vm delete ${name}`
+  if (volume.stage === 'removed') return advise('half deleted', `mycelium vm delete ${name}`)
   if (volume.stage === 'planned') {
     return `its disk is not written yet; if that was interrupted: mycelium vm start ${name}`
   }
   if (state === 'stopped') return undefined
-  if (disk && !isUsable(disk)) return `its disk: ${disk.message}`
+  if (disk && !isUsable(disk)) return prefixed('its disk: ', disk)
   const unable = hosts.find((node) => disk?.cephNodes?.includes(node) === false)
   if (unable) return `its host ${unable} is unreachable or cannot use Ceph: see mycelium ceph show`
   if (state === 'running' && disk?.usedOn === undefined)

@@ -27,7 +27,12 @@ export const volumeResponse = z.discriminatedUnion('type', [
     continuity: z.int(),
   }),
   /** `isFinal` means that a retry cannot succeed. */
-  z.object({ type: z.literal('refused'), why: z.string(), isFinal: z.boolean() }),
+  z.object({
+    type: z.literal('refused'),
+    why: z.string(),
+    remedy: z.string().optional(),
+    isFinal: z.boolean(),
+  }),
 ])
 export type VolumeResponse = z.output<typeof volumeResponse>
 

@@ -1,4 +1,4 @@
-import { codeOf, withRemedy } from '@mycelium/component'
+import { codeOf, explainError } from '@mycelium/component'
 import type { BulkChannel, Logger } from '@mycelium/interface'
 import type { VolumeWrites } from '@mycelium/storage'
 import type { Volumes } from '@mycelium/storage/component'
@@ -60,9 +60,9 @@ export async function serveDisk(
     end()
   } catch (error) {
     if (gone.signal.aborted) return end()
-    const [why, isFinal] = [withRemedy(error), FINAL.has(codeOf(error))]
+    const [{ message: why, remedy }, isFinal] = [explainError(error), FINAL.has(codeOf(error))]
     logger.log(isFinal ? 'warn' : 'debug', 'a VM does not get its disk', { vm, why })
     // The host ends the channel when it has read this.
-    await channel.send(encodeDiskMessage({ type: 'refused', why, isFinal })).catch(end)
+    await channel.send(encodeDiskMessage({ type: 'refused', why, remedy, isFinal })).catch(end)
   }
 }

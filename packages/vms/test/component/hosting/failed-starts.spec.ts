@@ -26,6 +26,13 @@ it('other nodes learn why a guest was refused, for that guest only', () => {
   expect(refusalIn(undefined, vm)).toBeUndefined()
 })
 
+it('other nodes learn the remedy apart from the reason', () => {
+  const { refusals, told } = make()
+  refusals.add(vm, 'no room. To do: make some', 'make some')
+  expect(refusalIn(told(), vm)).toBe('no room. To do: make some')
+  expect(refusalIn(told(), vm, 'refused-remedy')).toBe('make some')
+})
+
 it('a refused guest is retried after an hour, or when the list is cleared', async () => {
   const { clock, refusals, told } = make()
   refusals.add(vm, WHY)

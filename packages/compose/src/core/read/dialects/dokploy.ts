@@ -1,4 +1,5 @@
 /** Dokploy's templates have their variables, files and domains in `template.toml`. */
+import { advise } from '@mycelium/interface/errors'
 import { entriesAt, valueAt } from '../outline.ts'
 import { authorityOf, HOST_MARK } from '../placeholders.ts'
 import { isGeneratedByName } from '../secret-names.ts'
@@ -49,8 +50,11 @@ export function readDokploy(template: Template): Dialect | undefined {
   const unknown = [...settings, ...mounts].filter(([, value]) => value.includes(UNKNOWN_MARK))
   if (unknown.length > 0) {
     on({ file: FILE }).refuse(
-      `signed tokens and timestamps are not generated. To do: write their values, and the ` +
-        `secret that signs them, into ${FILE} for ${unknown.map(([name]) => name).join(', ')}`,
+      advise(
+        'signed tokens and timestamps are not generated',
+        'write their values, and the ' +
+          `secret that signs them, into ${FILE} for ${unknown.map(([name]) => name).join(', ')}`,
+      ),
     )
   }
   const readers = entriesAt(

@@ -1,4 +1,5 @@
 /** Runtipi apps have their port and their settings in `config.json`, and join a shared network. */
+import { advise } from '@mycelium/interface/errors'
 import type { ComposeModel } from '../../project-source.ts'
 import { mapValues } from '../move-paths.ts'
 import { entriesAt, partsAt, valueAt } from '../outline.ts'
@@ -55,7 +56,7 @@ function configOf({ readText, on }: Template): unknown {
     return JSON.parse(readText(CONFIG) ?? '{}')
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error
-    on({ file: CONFIG }).refuse('this is not valid JSON. To do: copy it from the store again')
+    on({ file: CONFIG }).refuse(advise('this is not valid JSON', 'copy it from the store again'))
     return {}
   }
 }

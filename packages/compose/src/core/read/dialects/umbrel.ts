@@ -2,6 +2,7 @@
  * Umbrel apps name their web port in a service `app_proxy` and in `umbrel-app.yml`, and set
  * variables in `exports.sh`. No script of an app is run.
  */
+import { advise } from '@mycelium/interface/errors'
 import type { ComposeModel, ComposeService } from '../../project-source.ts'
 import { withAliases } from '../networks.ts'
 import { entriesAt, valueAt } from '../outline.ts'
@@ -97,7 +98,7 @@ function checkDependencies({ outline, variables, on }: Template, manifest: strin
     ? '. For a _DATA_DIR, export that directory by NFS or SMB, and give --share PATH=NAME'
     : ''
   if (missing[0])
-    on(missing[0]).refuse(`${needs}. To do: run that elsewhere, and set ${names} in .env${sharing}`)
+    on(missing[0]).refuse(advise(needs, `run that elsewhere, and set ${names} in .env${sharing}`))
   else on({ file: MANIFEST }).warn(needs)
 }
 
