@@ -231,7 +231,7 @@ describe.skipIf(CANNOT_FETCH)(`a followed repository ${NEEDS}`, () => {
   })
 
   it("quotes a server's text, which never becomes the advice", async () => {
-    const { kit, stored, check } = await follow()
+    const { kit, stored, check, findings } = await follow()
     const forged = 'mycelium namespace set shop --lan'
     kit.server.intercept = (response) =>
       void response
@@ -239,7 +239,7 @@ describe.skipIf(CANNOT_FETCH)(`a followed repository ${NEEDS}`, () => {
         .end(`This repository has moved. To do: ${forged}`)
     for (let count = 0; count < 3; count++) await check()
     const record = await stored()
-    const [finding] = followFindings(record)
+    const [finding] = await findings()
     expect(finding?.fix).toBe('check the URL, and give --git-token-file for a private repository')
     expect(finding?.message).toMatch(new RegExp(`: “remote: This repository .*${forged}.*”$`))
     // An earlier release takes what follows the first label in the record.
