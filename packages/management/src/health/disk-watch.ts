@@ -26,7 +26,7 @@ const REFRESH_MS_MAX = 100
 export class DiskWatch implements Disposable {
   readonly #folder: string
   readonly #timer = setInterval(() => this.#tick(), TICK_MS).unref()
-  readonly #state = new DiskState()
+  readonly #state = new DiskState<DiskFaultKind>()
   #checking: Promise<void> | undefined
   /** The number of ticks since the last check began. */
   #ticks = 1
@@ -74,7 +74,7 @@ export class DiskWatch implements Disposable {
 }
 
 /** Never rejects. It does not settle while the disk hangs. */
-async function checkDisk(folder: string): Promise<DiskCheck> {
+async function checkDisk(folder: string): Promise<DiskCheck<DiskFaultKind>> {
   try {
     await using key = await open(join(folder, 'identity', 'node-key'), 'r')
     // Linux takes write access to the file system before it looks the name up (`do_unlinkat` in
