@@ -42,6 +42,8 @@ beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'fetched-first-'))
   tool('apt-cache', 'echo "Depends: linux-image-1-x"')
   tool('apt-get', 'case $* in *--version*) ;; *) echo "E: no way out" >&2; exit 100; esac')
+  // `drill week` looks for restic before it downloads, and this subject does not install that.
+  tool('restic', 'exit 1')
 })
 afterAll(() => {
   rmSync(folder, { recursive: true })
