@@ -76,6 +76,7 @@ const ERROR_SCHEMA = {
       properties: {
         code: { type: 'string' },
         message: { type: 'string' },
+        remedy: { type: 'string' },
         causes: { type: 'array', items: { type: 'string' } },
       },
     },
