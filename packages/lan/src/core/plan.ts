@@ -237,7 +237,7 @@ function chooseAddress(
       ? toDo('the DHCP server chooses addresses', `leave out ${named}, or reserve it: ${example}`)
       : toDo(
           'no addresses are reserved',
-          'mycelium lan range dhcp, or choose some outside the ' + `DHCP range, as in ${example}`,
+          `mycelium lan range dhcp, or choose some outside the DHCP range, as in ${example}`,
         ),
   }
 }

@@ -10,7 +10,7 @@ import { type AddressKind, NETWORK_ADDRESS } from './store.ts'
 export interface AddressStatus {
   readonly address?: string
   readonly holder?: NodeId
-  /** Why there is no address or holder.  */
+  /** Why there is no address or holder. */
   readonly lack?: string
   /** The remedy with which `lack` ends. */
   readonly remedy?: string

@@ -58,7 +58,7 @@ export async function changeType(
   const need = whyReplicaIsNeeded(view, node)
   if (need === 'last-replica') {
     throw new ConflictError(`${node} has the only working replica of the shared state`, {
-      remedy: 'add or start another ' + 'full node first',
+      remedy: 'add or start another full node first',
     })
   }
   const losses = [
@@ -68,7 +68,7 @@ export async function changeType(
   if (losses.length > 0 && !input.force) {
     throw new ConflictError(
       `the network needs ${node} as a full node, for ${losses.join(' and ')}`,
-      { remedy: 'let ' + 'another full node take that over, or accept the loss with --force' },
+      { remedy: 'let another full node take that over, or accept the loss with --force' },
     )
   }
   if (!view.members.some((member) => member.node === node)) return await certify()
