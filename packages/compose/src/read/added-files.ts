@@ -1,7 +1,7 @@
 /** Collects what is uploaded besides the project directory: imports, and a template's files. */
 import { realpath } from 'node:fs/promises'
 import { basename, dirname, join, relative, resolve } from 'node:path'
-import { advise } from '@mycelium/interface/errors'
+import { advise, prefixed } from '@mycelium/interface/errors'
 import { foldersAbove, isWithin } from '../core/file-merge.ts'
 import { type HostDirectory, PROJECT_FOLDER, type ProjectFile } from '../core/project-source.ts'
 import type { Dialect, MadeFile } from '../core/read/dialects/dialect.ts'
@@ -31,7 +31,7 @@ export async function withImports(
     const why = above
       ? advise(`it is part of ${above.path}, which is imported as a whole`, 'name that')
       : advise('no service mounts a host path that has files there', 'check the path')
-    remarksOn({ file: '' }, stage.findings).refuse(`--import ${path}: ${why}`)
+    remarksOn({ file: '' }, stage.findings).refuse(prefixed(`--import ${path}: `, why))
   }
   const result: HostDirectory[] = []
   for (const directory of directories) {
