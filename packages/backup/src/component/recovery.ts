@@ -7,6 +7,7 @@ import { publicKeyOf } from '@mycelium/identity'
 import { PROCESSES_PREFIX } from '@mycelium/processes/component'
 import { VOLUMES_PREFIX } from '@mycelium/storage/component'
 import { ADDRESSES_PREFIX, VMS_PREFIX } from '@mycelium/vms'
+import * as z from 'zod'
 import { NETWORK_KEY, RECOVERY_FILE } from './constants.ts'
 import type { Context, Job } from './context.ts'
 import { complete, create } from './create.ts'
@@ -22,6 +23,9 @@ import { chooseSubject, listSubjects } from './subjects.ts'
 
 /** The pause after an attempt that cannot be resumed, as a multiple of the time that it took. */
 const RETRY_FACTOR = 10
+
+/** Matches a project whose last deploy was not finished when it was backed up. */
+const unfinished = z.object({ deployment: z.object({ stage: z.literal('deploying') }) })
 
 /** These records name copies on the lost machines, and would pass for data that exists. */
 export const DROPPED_PREFIXES: readonly string[] = [
@@ -116,6 +120,9 @@ async function attempt(run: Run, one: Pending): Promise<void> {
 
 /** Returns true for a project whose services and ports are not ready yet, and have not failed. */
 async function isStarting({ context, signal }: Run, { key }: Pending): Promise<boolean> {
+  const all = await listSubjects(context, { signal })
+  // Such a project counts as starting until its owner deploys it again.
+  if (all.some((one) => keyOf(one) === key && unfinished.safeParse(one).success)) return false
   const reports = (await context.workload?.survey?.({ signal })) ?? []
   return reports.some(
     (one) => one.kind === 'project' && one.name === key && one.state === 'starting',

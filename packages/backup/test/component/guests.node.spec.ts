@@ -135,6 +135,8 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   workload.addVolume('data', contentOf('data'))
   workload.addGuest('project', 'shop', contentOf('shop'))
   workload.ports.set('shop', ['80:80/tcp'])
+  workload.addGuest('project', 'draft', contentOf('draft'))
+  workload.unfinished.add('draft')
   workload.policies = { ...policies, membership: 'quorum' }
   const { state } = await one.contextWith<StateService>([STATE_SERVICE.name])
   const success = [`${PROCESS_TABLE_PREFIX}counter`, 'config/components/wiki'].map(
@@ -146,7 +148,7 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   workload.policies = {}
   const [{ paths }, dataDir] = [await one.contextWith([]), newFolder()]
   await time.during(one.kill())
-  for (const name of ['data', 'shop']) workload.remove(name)
+  for (const name of ['data', 'shop', 'draft']) workload.remove(name)
 
   // The commands without a daemon only note their input, so the node keeps its key and its state.
   const [restored, printed] = [new Map<string, unknown>(), [] as string[]]
@@ -207,6 +209,7 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   workload.isStarting = false
   await time.until(() => expect(problemsOf(one)).toContain('the recovery is complete'))
   expect(problemsOf(one)).toContain('backup resume')
+  expect(has('draft', 'draft')).toBe(true)
   expect(workload.volumes.get('data')).toMatchObject({ copiesWanted: 2 })
   expect(workload.ports.get('shop')).toEqual(['80:80/tcp'])
   expect(one.events.map(({ message }) => message).join()).toMatch(

@@ -31,6 +31,8 @@ export class Workload {
   condition = 'healthy'
   /** True while the projects do not answer at their ports yet. */
   isStarting = false
+  /** The projects whose last deploy was not finished. They never leave the state `starting`. */
+  readonly unfinished = new Set<string>()
   /** Is awaited while a test waits for the services of its copy. */
   beforeSettle: () => unknown = () => {}
   /** Why nothing can be erased, if that is so. */
@@ -97,8 +99,8 @@ export class Workload {
   }
 
   #survey(): ServiceReport[] {
-    const state = this.isStarting ? 'starting' : 'running'
     return this.#templates(true).map(({ settings: { name } }) => {
+      const state = this.isStarting || this.unfinished.has(name) ? 'starting' : 'running'
       return { kind: 'project', name, state, message: '', details: '' }
     })
   }
@@ -162,7 +164,11 @@ export class Workload {
   #projectsAt({ membership }: NodeContext): object {
     return {
       ...this.disks.snapshotsAt(membership.node),
-      templates: async () => this.#templates(true).map((vm) => ({ vm })),
+      templates: async () =>
+        this.#templates(true).map((vm) => ({
+          vm,
+          ...(this.unfinished.has(vm.settings.name) && { deployment: { stage: 'deploying' } }),
+        })),
       createFrom: ({ vm }: { vm: VmTemplate }, content: DiskContent) =>
         this.#create(true, vm, content),
       previewRevert: async () => [],
