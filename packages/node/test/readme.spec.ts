@@ -117,7 +117,7 @@ it('every configuration in the docs is valid', () => {
 })
 
 it('the documented limits match the constants', () => {
-  const table = page('reference/limits')
+  const [, table = ''] = page('reference/limits').split('## The node and its commands')
   const rows = [...table.matchAll(/^\| (.+) \| (.+) \|$/gm)].slice(2).map(([, ...row]) => row)
   expect(rows).toEqual([
     ['admin socket path', `${SOCKET_BYTES_MAX} bytes`],

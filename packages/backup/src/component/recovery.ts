@@ -7,7 +7,6 @@ import { publicKeyOf } from '@mycelium/identity'
 import { PROCESSES_PREFIX } from '@mycelium/processes/component'
 import { VOLUMES_PREFIX } from '@mycelium/storage/component'
 import { ADDRESSES_PREFIX, VMS_PREFIX } from '@mycelium/vms'
-import * as z from 'zod'
 import { NETWORK_KEY, RECOVERY_FILE } from './constants.ts'
 import type { Context, Job } from './context.ts'
 import { complete, create } from './create.ts'
@@ -24,8 +23,8 @@ import { chooseSubject, listSubjects } from './subjects.ts'
 /** The pause after an attempt that cannot be resumed, as a multiple of the time that it took. */
 const RETRY_FACTOR = 10
 
-/** Matches a project whose last deploy was not finished when it was backed up. */
-const unfinished = z.object({ deployment: z.object({ stage: z.literal('deploying') }) })
+/** The longest wait for a project to start. One with an unfinished deploy never does. */
+const STARTING_MS_MAX = 300_000
 
 /** These records name copies on the lost machines, and would pass for data that exists. */
 export const DROPPED_PREFIXES: readonly string[] = [
@@ -98,9 +97,13 @@ async function attempt(run: Run, one: Pending): Promise<void> {
   const wasPresent = await isPresent()
   let rest: Pending | undefined
   try {
-    const [problem] = await recover(run, one)
-    if (problem !== undefined || (await isStarting(run, one)))
-      rest = { ...one, isBegun: true, problem, retryAt: undefined }
+    // A project that only has to start is left alone, since its owner may have changed it.
+    const [problem] = one.restoredAt === undefined ? await recover(run, one) : []
+    const { restoredAt = Math.floor(clock.unixMs()) } = one
+    const begun = { ...one, isBegun: true, problem, retryAt: undefined }
+    if (problem !== undefined) rest = begun
+    else if (clock.unixMs() < restoredAt + STARTING_MS_MAX && (await isStarting(run, one)))
+      rest = { ...begun, restoredAt }
   } catch (error) {
     run.signal.throwIfAborted()
     // An attempt that has lost an hour of downloads must not be repeated at once.
@@ -120,9 +123,6 @@ async function attempt(run: Run, one: Pending): Promise<void> {
 
 /** Returns true for a project whose services and ports are not ready yet, and have not failed. */
 async function isStarting({ context, signal }: Run, { key }: Pending): Promise<boolean> {
-  const all = await listSubjects(context, { signal })
-  // Such a project counts as starting until its owner deploys it again.
-  if (all.some((one) => keyOf(one) === key && unfinished.safeParse(one).success)) return false
   const reports = (await context.workload?.survey?.({ signal })) ?? []
   return reports.some(
     (one) => one.kind === 'project' && one.name === key && one.state === 'starting',

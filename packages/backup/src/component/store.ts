@@ -17,6 +17,8 @@ export const pending = z.object({
   isBegun: z.boolean().optional(),
   problem: z.string().optional(),
   retryAt: z.int().optional(),
+  /** When a project was whole. It has been starting since then. */
+  restoredAt: z.int().optional(),
 })
 
 export type Pending = z.output<typeof pending>

@@ -202,11 +202,14 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   expect(broken?.retryAt).toBeLessThanOrEqual(opened.clock.unixMs())
   await time.until(() => expect([has('data', 'data'), has('shop', 'shop')]).toEqual([true, true]))
   await time.until(() => expect(problemsOf(one)).not.toContain('no machine has room'))
-  const waits = 'shop is not recovered yet. To do: wait'
-  await time.until(() => expect(problemsOf(one)).toContain(waits))
+  const pendingKeys = async () =>
+    (await store.target({})).recovery?.pending.map(({ key }) => key).toSorted()
   await time.pass(20_000)
-  expect(problemsOf(one)).toContain(waits)
+  expect(await pendingKeys()).toEqual(['draft', 'shop'])
+  expect(problemsOf(one)).toMatch(/not recovered yet. To do: wait/)
   workload.isStarting = false
+  await time.until(async () => expect(await pendingKeys()).toEqual(['draft']))
+  await time.pass(300_000)
   await time.until(() => expect(problemsOf(one)).toContain('the recovery is complete'))
   expect(problemsOf(one)).toContain('backup resume')
   expect(has('draft', 'draft')).toBe(true)

@@ -167,7 +167,6 @@ export class Workload {
       templates: async () =>
         this.#templates(true).map((vm) => ({
           vm,
-          ...(this.unfinished.has(vm.settings.name) && { deployment: { stage: 'deploying' } }),
         })),
       createFrom: ({ vm }: { vm: VmTemplate }, content: DiskContent) =>
         this.#create(true, vm, content),

@@ -61,6 +61,6 @@ export function uncheckedLines({ model, ports }: Pick<ProjectSource, 'model' | '
     .filter(([name]) => ports.some((one) => one.service === name && one.protocol === 'tcp'))
     .flatMap(([name, service]) => (isChecked(service) ? [] : name))
   return listed('no health check is given for', names).map(
-    (text) => `${text}: an open port counts as well, even if it refuses work`,
+    (text) => `${text}, so only open ports are checked`,
   )
 }
