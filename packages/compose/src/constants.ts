@@ -57,3 +57,8 @@ export const SERIAL_PATH: RegExp =
 
 /** The maximum size of a reader's response, which the daemon parses. Large projects have 200 kB. */
 export const RESPONSE_BYTES_MAX = 2_097_152
+
+/** The days of a window for updates, in the order of `Date.getDay`. */
+export const DAYS = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'] as const
+/** What an update can renew. */
+export const UPDATED_PARTS = ['images', 'system'] as const

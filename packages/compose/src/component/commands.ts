@@ -8,13 +8,18 @@ import {
 } from '@mycelium/component'
 import { VM_COMMANDS } from '@mycelium/vms'
 import * as z from 'zod'
-import { CONDITIONS, KEPT_OPTION, PROJECT_STATES, RESTART_REASONS } from '../constants.ts'
+import {
+  CONDITIONS,
+  KEPT_OPTION,
+  PROJECT_STATES,
+  RESTART_REASONS,
+  UPDATED_PARTS,
+} from '../constants.ts'
 import { chosenNameOf } from '../core/https/site.ts'
 import { httpsSetting, httpsSite, httpsWish } from './https/schemas.ts'
 import { DATA_COMMANDS, originalFile } from './data-commands.ts'
 import { gitInput, gitOrigin } from './git/schemas.ts'
 import { shareName } from './shares/commands.ts'
-import { UPDATED_PARTS } from '../core/updates/schedule.ts'
 import { UPDATE_COMMANDS } from './updates/commands.ts'
 
 /** The key prefix of project records in the shared state. */

@@ -6,7 +6,7 @@ import {
   yesOption,
 } from '@mycelium/component/cli'
 import { type Command, Option } from 'commander'
-import { DAYS, UPDATED_PARTS } from '../../core/updates/schedule.ts'
+import { DAYS, UPDATED_PARTS } from '../../constants.ts'
 import type { ACTIONS, Options } from './project-actions.ts'
 
 const PROJECT = ['<project>', 'project name'] as const

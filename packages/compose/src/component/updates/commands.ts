@@ -2,7 +2,7 @@
 import type { CommandSpecs } from '@mycelium/component'
 import { VM_COMMANDS } from '@mycelium/vms'
 import * as z from 'zod'
-import { UPDATED_PARTS } from '../../core/updates/schedule.ts'
+import { UPDATED_PARTS } from '../../constants.ts'
 import { wantedWindow } from './schemas.ts'
 
 const name = VM_COMMANDS['vm.show'].input.shape.name

@@ -1,10 +1,10 @@
 /** Says what is known about the updates of a project, for `ps`, the page and the verdict. */
 import type { Finding } from '@mycelium/component'
 import { toDo } from '@mycelium/interface/errors'
-import { STEPS } from '../../constants.ts'
+import { STEPS, UPDATED_PARTS } from '../../constants.ts'
 import type { GuardedChange } from '../../core/updates/guarded-change.ts'
 import { isHalted, NOT_RUNNING } from '../../core/updates/outcomes.ts'
-import { type Part, UPDATED_PARTS, windowOf, windowText } from '../../core/updates/schedule.ts'
+import { type Part, windowOf, windowText } from '../../core/updates/schedule.ts'
 import { hasSecurityUpdate, newerSystemText } from '../../core/updates/security.ts'
 import type { ProjectView } from '../commands.ts'
 import type { Context } from '../context.ts'

@@ -2,16 +2,11 @@
 import { acquireLock, codeOf, ReconcileLoop } from '@mycelium/component'
 import { openSpanOf } from '@mycelium/component/core'
 import { pause, within } from '@mycelium/interface/system'
+import { UPDATED_PARTS } from '../../constants.ts'
 import type { Payer } from '../../core/fair-share.ts'
 import { stateBy } from '../../core/project-health.ts'
 import { isHalted } from '../../core/updates/outcomes.ts'
-import {
-  hubObstacleOf,
-  isAttemptDue,
-  isCheckDue,
-  UPDATED_PARTS,
-  windowOf,
-} from '../../core/updates/schedule.ts'
+import { hubObstacleOf, isAttemptDue, isCheckDue, windowOf } from '../../core/updates/schedule.ts'
 import { type Call, localCall } from '../call.ts'
 import type { Context } from '../context.ts'
 import { findGuest } from '../guest.ts'

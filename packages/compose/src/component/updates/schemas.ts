@@ -1,7 +1,6 @@
 /** What the records of projects and of the network store about updates. */
 import * as z from 'zod'
-import { OUTCOMES, STEPS } from '../../constants.ts'
-import { DAYS } from '../../core/updates/schedule.ts'
+import { DAYS, OUTCOMES, STEPS } from '../../constants.ts'
 
 const texts = z.lazy(() => z.array(z.string()).readonly())
 const time = z.lazy(() =>

@@ -1,5 +1,6 @@
 /** Decides when projects are checked for newer versions, and when they are updated. */
 import type { UnixMs } from '@mycelium/interface'
+import { DAYS, type UPDATED_PARTS } from '../../constants.ts'
 import { type Payer, SHARE_LIMITS, shortageOf } from '../fair-share.ts'
 
 const HOUR_MS = 3_600_000
@@ -8,9 +9,6 @@ const DAY_MS = 24 * HOUR_MS
 export const FIRST_CHECK_MS: number = 6 * HOUR_MS
 const HUB_PERIOD_MS = 6 * HOUR_MS
 
-/** In the order of `Date.getDay`. */
-export const DAYS = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'] as const
-export const UPDATED_PARTS = ['images', 'system'] as const
 export type Part = (typeof UPDATED_PARTS)[number]
 
 export interface UpdateWindow {
