@@ -338,7 +338,7 @@ export class CheckpointLoop {
   #compress(primary: RamPrimary, compression: Compression | undefined): void {
     if (compression === undefined) return
     const isWanted =
-      compression !== 'none' || this.budget.hasCompressibleUpload(primary.stats().waitingPages)
+      compression !== 'none' || this.#pacing.isCompressible(primary)
     primary.setCompression(this.#disk?.compress(isWanted) ? 'none' : compression)
   }
 

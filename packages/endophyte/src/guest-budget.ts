@@ -5,7 +5,6 @@ import { ClientWatch } from './core/client-watch.ts'
 import { causeOf, type CheckpointCost, DelayMeter } from './core/delay-meter.ts'
 import { FrameQueue } from './core/frame-queue.ts'
 import { type BudgetFacts, cycleMsOf, OpenCheckpoint } from './core/open-checkpoint.ts'
-import { isCompressibleUpload } from './core/transfer-detector.ts'
 import type { DiskBudget } from './disk/served-disk.ts'
 import type { ReplicationDelay, VmConfig } from './host-types.ts'
 
@@ -107,11 +106,6 @@ export class GuestBudget implements DiskBudget {
   /** True if compression would shorten the checkpoints. */
   get isLinkLimited(): boolean {
     return this.#deps.clock.now() < this.#linkLimitedUntil
-  }
-
-  /** Returns whether the last captured checkpoint, of this size, is an upload's and compresses. */
-  hasCompressibleUpload(pages: number): boolean {
-    return isCompressibleUpload(this.#open.capturedFrameBytes, pages * PAGE_BYTES)
   }
 
   /** Passes incoming frames to the guest, now or with a later checkpoint. */

@@ -146,6 +146,11 @@ export class GuestPacing {
     return this.#transfer.isTransferring
   }
 
+  /** Returns whether the last captured checkpoint is of a transfer, and pays compression. */
+  isCompressible(primary: RamPrimary): boolean {
+    return this.#transfer.isCompressible(primary.stats().waitingPages * PAGE_BYTES)
+  }
+
   /** Reports frames to or from the guest. */
   carried(bytes: number): void {
     this.#transfer.carried(bytes, this.#deps.clock.now())

@@ -87,11 +87,6 @@ export class OpenCheckpoint {
     return this.#countedAt
   }
 
-  /** The bytes of the incoming frames in the last captured checkpoint. */
-  get capturedFrameBytes(): number {
-    return this.#captured.frames
-  }
-
   /** Returns the bytes of input that the checkpoint has room for. It may be negative. */
   room(kind: Exclude<LoadKind, 'pages'>, facts: BudgetFacts): number {
     const own = FULL_LEVEL * this.#limit(kind, facts) - this.#load[kind] - this.#kept[kind]

@@ -27,19 +27,13 @@ export const BUSY_CHECKPOINTS: number = 8
 /** The size of a large window. */
 export const WINDOW_BYTES_MIN: number = 512 * 1024
 
-/** An upload's own bytes fill twice their size: as socket buffers, and as a file. */
-const UPLOAD_COPIES = 2
+/**
+ * A transfer's own bytes fill at most twice their size: as socket buffers, and as a file. At three
+ * times their size, a third of a checkpoint is bookkeeping, which compresses well.
+ */
+const COMPRESSED_SIZES_MIN = 3
 /** A larger checkpoint would take too long to compress. */
 const COMPRESSED_BYTES_MAX = 16 * 2 ** 20
-
-/**
- * Returns whether a checkpoint with these incoming frames is worth compressing on any link. It is
- * if a third of its pages are not the upload itself, but bookkeeping, which compresses well.
- */
-export function isCompressibleUpload(frameBytes: number, pageBytes: number): boolean {
-  if (frameBytes < TRANSFER_BYTES_MIN || pageBytes > COMPRESSED_BYTES_MAX) return false
-  return pageBytes >= 1.5 * UPLOAD_COPIES * frameBytes
-}
 
 export class TransferDetector {
   #bytes = 0
@@ -50,6 +44,12 @@ export class TransferDetector {
   /** True if enough has moved since the last checkpoint, or just before it. */
   get isTransferring(): boolean {
     return Math.max(this.#bytes, this.#bytesBefore) >= TRANSFER_BYTES_MIN
+  }
+
+  /** Returns whether the last checkpoint, with pages of this size, pays compression on any link. */
+  isCompressible(pageBytes: number): boolean {
+    if (this.#bytesBefore < TRANSFER_BYTES_MIN || pageBytes > COMPRESSED_BYTES_MAX) return false
+    return pageBytes >= COMPRESSED_SIZES_MIN * this.#bytesBefore
   }
 
   /** Records frames to or from the guest. */

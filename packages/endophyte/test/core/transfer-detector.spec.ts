@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest'
 import {
   BUSY_CHECKPOINTS,
-  isCompressibleUpload,
   TRANSFER_BYTES_MIN,
   TransferDetector,
   WINDOW_BYTES_MIN,
@@ -60,5 +59,8 @@ test.each([
   ['a request', 1, 1_500, false],
   ['a window beside a writer of much memory', 64, 40_000, false],
 ])('the checkpoint of %s, %i of %i KiB, is compressed: %s', (_, frames, pages, isCompressed) => {
-  expect(isCompressibleUpload(frames * 1_024, pages * 1_024)).toBe(isCompressed)
+  const detector = new TransferDetector()
+  detector.carried(frames * 1_024, 0)
+  detector.captured()
+  expect(detector.isCompressible(pages * 1_024)).toBe(isCompressed)
 })
