@@ -1,5 +1,6 @@
 import type { DrainHooks, Providing, SharedState, ShutdownHook } from '@mycelium/component'
 import type { NetworkId } from '@mycelium/identity'
+import type { PrimaryStatus } from '../primary-status.ts'
 import type { Primary, WithKeySpaces } from '../primary.ts'
 import type { Registry } from '../registry.ts'
 import type { CommandResult } from './commands.ts'
@@ -11,7 +12,7 @@ import { type StateContext, StateManager } from './state-manager.ts'
 import { ServiceDirectory } from './service-directory.ts'
 import type { StateConfig } from './settings.ts'
 import { faultsOf, warningsOf } from './state-faults.ts'
-import { askState, describeFailure } from './state-trouble.ts'
+import { askState, describeFailure, REVOKED } from './state-trouble.ts'
 import type { STATE_COMMANDS } from './commands.ts'
 
 /**
@@ -51,6 +52,11 @@ function drainHooksOf({ hasDiskFault }: StateContext, primary: Primary): DrainHo
   }
 }
 
+/** To a revoked node the others seem lost, and the replica would advise a restore without them. */
+function shownStatusOf({ primary, isRevoked }: StateManager): PrimaryStatus {
+  return { ...primary.status(), ...(isRevoked() && { message: REVOKED.message }) }
+}
+
 export function createState(
   context: StateContext,
   config: StateConfig,
@@ -80,7 +86,7 @@ export function createState(
       forecast: async (options) =>
         (await import('./forecast.ts')).forecastVotes(context, primary, options),
     },
-    checks: () => [checkOf(primary.status())],
+    checks: () => [checkOf(shownStatusOf(part))],
     findings: ({ isPoll }) => {
       const status = primary.status()
       return [...faultsOf(status, context.membership.node), ...(isPoll ? [] : warningsOf(status))]
@@ -88,7 +94,7 @@ export function createState(
     metrics: () => metricsOf(primary.status()),
     refresh: async () => await primary.checkPlace?.(),
     status: () => {
-      const status = primary.status()
+      const status = shownStatusOf(part)
       const fields = { primary: primaryStatusOf(status) }
       return { fields, summary: status.message }
     },

@@ -7,7 +7,7 @@ import type { PrimaryStatus } from '../primary-status.ts'
 import type { Primary } from '../primary.ts'
 import { remedyOfState } from './words.ts'
 
-const REVOKED = advise(
+export const REVOKED: Advised = advise(
   'this node has been removed from the network',
   'stop its daemon, and ask a member',
 )
