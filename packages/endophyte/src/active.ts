@@ -297,6 +297,7 @@ export class ActiveVm {
     return {
       epochs,
       sentBytes: sentBytes - this.#epochs.savedBytes,
+      writtenBytes: this.#deps.machine.disk?.writtenBytes ?? 0,
       pages,
       encodedBytes,
       backlogPages,

@@ -178,6 +178,8 @@ export interface EndophyteStats {
   readonly epochBytes: number
   /** The bytes handed to channels, including full syncs. */
   readonly sentBytes: number
+  /** The bytes of data that the guest has written to its disk on this host. */
+  readonly writtenBytes?: number
   /** The number of pages by encoding, in checkpoints and full syncs. */
   readonly pages: EncodingStats
   /** The encoded size of those pages, without message headers. */

@@ -84,3 +84,14 @@ test('a standby that takes over stays in the record until its disk is marked use
   flushes.resolve()
   await standby.shows(1)
 })
+
+test('the statistics count the data that the guest writes, and no zeroed range', async () => {
+  const world = await makeDiskWorld()
+  const { active } = await world.pair()
+  const flushes = await commitOn(active)
+  flushes.resolve()
+  const before = active.host.stats()?.writtenBytes ?? Number.NaN
+  await active.machine.disk?.volume.writeZeroes(0, 8_192)
+  await active.machine.disk?.volume.write(0, new Uint8Array(4_096).fill(8))
+  expect(active.host.stats()?.writtenBytes).toBe(before + 4_096)
+})

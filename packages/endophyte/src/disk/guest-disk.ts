@@ -87,6 +87,11 @@ export class GuestDisk {
     return this.#served?.isBusy === true
   }
 
+  /** See {@link ServedDisk.writtenBytes}. */
+  get writtenBytes(): number {
+    return this.#served?.writtenBytes ?? 0
+  }
+
   /** The requests of a guest that wait for the files. */
   get requests(): DiskRequests {
     return this.#opened(this.#served).requests

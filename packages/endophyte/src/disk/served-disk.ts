@@ -71,6 +71,8 @@ export class ServedDisk implements BlockVolume {
   isLogging = false
   /** True while reads are recorded too, with the digests of their blocks. */
   isDigesting = false
+  /** The bytes of data that the guest has written. */
+  writtenBytes = 0
   readonly #volume: GuestVolume
   readonly #now: () => number
   readonly #underWay = new Set<Promise<void>>()
@@ -286,6 +288,7 @@ export class ServedDisk implements BlockVolume {
     await this.#change({ offset, length: bytes.length, bytes }, { signal, ...rest }, () =>
       this.#volume.write(offset, bytes, rest),
     )
+    this.writtenBytes += bytes.length
   }
 
   async writeZeroes(

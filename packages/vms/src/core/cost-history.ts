@@ -36,13 +36,17 @@ export const NO_COST: Cost = { ms: 0, cpuMs: 0 }
 
 export const slotOf = (unixMs: number): number => Math.floor(unixMs / SLOT_MS) * SLOT_MS
 
-export function addCosts(one: Cost, other: Cost): Cost {
-  const sum = (field: 'sentBytes' | 'writtenBytes'): number | undefined =>
-    one[field] === undefined ? other[field] : one[field] + (other[field] ?? 0)
+function combine(one: Cost, other: Cost, join: (...amounts: [number, number]) => number): Cost {
+  const bytes = (field: 'sentBytes' | 'writtenBytes'): number | undefined =>
+    one[field] === undefined ? other[field] : join(one[field], other[field] ?? 0)
   return {
-    ...{ ms: one.ms + other.ms, cpuMs: one.cpuMs + other.cpuMs },
-    ...{ sentBytes: sum('sentBytes'), writtenBytes: sum('writtenBytes') },
+    ...{ ms: join(one.ms, other.ms), cpuMs: join(one.cpuMs, other.cpuMs) },
+    ...{ sentBytes: bytes('sentBytes'), writtenBytes: bytes('writtenBytes') },
   }
+}
+
+export function addCosts(one: Cost, other: Cost): Cost {
+  return combine(one, other, (first, second) => first + second)
 }
 
 /** Returns the cost between two readings. The counters of a process that has ended are zero. */
@@ -77,12 +81,13 @@ export class CostHistory {
   }
 
   /**
-   * Takes in the slots of another host or an earlier daemon. Of two for the same time, the one that
-   * was measured for longer stays, so nothing counts twice however often hosts exchange them.
+   * Takes in the slots of another host or an earlier daemon. Of two for the same time, the larger
+   * of each amount stays. So no total falls, and nothing counts twice however often hosts merge.
    */
   merge(slots: readonly CostSlot[], unixMs: number): void {
     for (const slot of slots) {
-      if (slot.ms > (this.#slots.get(slot.at)?.ms ?? 0)) this.#slots.set(slot.at, slot)
+      const { at } = slot
+      this.#slots.set(at, { at, ...combine(this.#slots.get(at) ?? NO_COST, slot, Math.max) })
     }
     this.#prune(unixMs)
   }

@@ -60,6 +60,15 @@ it('counts nothing twice when hosts exchange their slots', () => {
     expect(one.slots(420_000)).toEqual(historyOf(7).slots(420_000))
 })
 
+it('lowers no amount when the former host returns with its part of a slot', () => {
+  const history = historyOf(3)
+  history.add({ ...MINUTE, ms: 10_000, sentBytes: 1e9 }, 290_000)
+  history.merge(historyOf(4).slots(300_000), 300_000)
+  expect(history.slots(300_000)).toMatchObject([
+    { ms: 240_000, sentBytes: 3 * MINUTE.sentBytes + 1e9 },
+  ])
+})
+
 it('shows at most a day, and keeps it while the clock is some hours behind', () => {
   const now = 2 * DAY_MS
   const history = historyOf(now / 60_000)

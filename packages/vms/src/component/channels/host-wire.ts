@@ -48,6 +48,8 @@ const hostState = z.object({
   boot: vmBoot.optional(),
   /** The bytes of all messages to the VM's other hosts. Earlier releases name none. */
   sentBytes: z.int().optional(),
+  /** What a guest with `survive: memory` has written here. Earlier releases name none. */
+  writtenBytes: z.int().optional(),
   /** The number of in-sync standbys. Only the active host reports it. */
   backupCount: z.int().optional(),
   /** The percentage that has been copied to each standby that is being filled. */

@@ -69,7 +69,9 @@ export class CostMeter {
       if (isSame && !isDue(vm)) return [vm.id, last]
       const { role, sentBytes } = host.state
       const [isActive, pids] = [role === 'active', pidsOf(host)]
-      const own = { sentBytes, writtenBytes: readWrittenBytes(pids) }
+      // Linux counts a whole folio of its cache, up to 2 MiB, for a small write to a large file.
+      const reported = isActive ? host.state.writtenBytes : undefined
+      const own = { sentBytes, writtenBytes: reported ?? readWrittenBytes(pids) }
       const counters = {
         ...{ ms: this.#deps.clock.now(), cpuMs: readUsedMs(pids) },
         ...(vm.survive === undefined ? own : volume && withVolume(own, volume)),

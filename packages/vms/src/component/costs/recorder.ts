@@ -24,7 +24,7 @@ import { CostMeter, type CostMeterDeps, type MeteredVm } from './meter.ts'
 import { COSTS, type CostsRequest, type CostsResponse } from './peer-rpc.ts'
 import { readCosts, writeCosts } from './store.ts'
 
-/** The time between two readings, and so the most that is lost when a process ends. */
+/** The time between two readings, and so the most that is lost with a process or a machine. */
 const READING_MS = 60_000
 /** The time between two writes of the file. The other hosts have what a crash loses of it. */
 const SAVING_MS = 900_000
@@ -50,6 +50,7 @@ interface Kept {
 export class CostRecorder implements AsyncDisposable {
   readonly #context: Context
   readonly #vms: CostMeterDeps['vms']
+  readonly #hosts: CostMeterDeps['hosts']
   readonly #meter: CostMeter
   readonly #stopped = new AbortController()
   readonly #served: Disposable
@@ -60,12 +61,12 @@ export class CostRecorder implements AsyncDisposable {
   #isDiskBusy = false
   #saved = '{}'
   #savedAt: number
-  #fetchedIn = 0
 
   constructor(context: Context, sources: Omit<CostMeterDeps, 'clock'>) {
     const { clock } = context
     this.#context = context
     this.#vms = sources.vms
+    this.#hosts = sources.hosts
     this.#savedAt = clock.now()
     this.#meter = new CostMeter({ ...sources, clock }, ({ id }, cost) =>
       this.#keptOf(id).history.add(cost, clock.unixMs()),
@@ -145,11 +146,14 @@ export class CostRecorder implements AsyncDisposable {
       this.#useDisk(() => this.#save())
     }
     const slot = slotOf(clock.unixMs())
-    if (slot === this.#fetchedIn) return
-    this.#fetchedIn = slot
     for (const vm of this.#vms() ?? []) {
       if (vm.isStopped || !vm.hosts.includes(membership.node)) continue
-      const others = vm.hosts.filter((node) => node !== membership.node)
+      // The active host only catches up on earlier times, for which once in a slot is enough.
+      const isActive = this.#hosts().get(vm.name)?.state.role === 'active'
+      const { fetchedIn } = this.#keptOf(vm.id)
+      const others = vm.hosts.filter(
+        (node) => node !== membership.node && !(isActive && fetchedIn.get(node) === slot),
+      )
       await Promise.all(others.map((node) => this.#fetch(vm.id, node, slot)))
     }
   }

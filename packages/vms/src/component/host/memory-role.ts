@@ -94,7 +94,7 @@ async function runRole(
     throw error
   }
   reporter.has(role)
-  void reporter.followDelay(host, deps.clock)
+  void reporter.followFigures(host, deps.clock)
   const reason = await host.ended
   await host.stop()
   return reason

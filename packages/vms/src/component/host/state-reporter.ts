@@ -218,15 +218,16 @@ export class StateReporter {
     })
   }
 
-  /** Polls the delay until the host has ended, since a stuck checkpoint causes no event. */
-  async followDelay(host: Pick<EndophyteHost, 'ended' | 'stats'>, clock: Clock): Promise<void> {
+  /** Polls the delay and the disk writes until the host has ended. Neither needs a checkpoint. */
+  async followFigures(host: Pick<EndophyteHost, 'ended' | 'stats'>, clock: Clock): Promise<void> {
     const end = new AbortController()
     void host.ended.then(() => end.abort())
     while (!end.signal.aborted) {
-      const now = host.stats()?.delay
+      const { delay: now, writtenBytes = 0 } = host.stats() ?? {}
       const delay = now && { ...now, delayMs: Math.round(now.delayMs) }
       const isSteady = isDeepStrictEqual(delay, this.#state.delay)
-      if (!isSteady) this.#change({ delay })
+      if (!isSteady || writtenBytes !== this.#state.writtenBytes)
+        this.#change({ delay, writtenBytes })
       const ms = isSteady ? STEADY_MS : FIGURES_MS
       await pause(ms - (clock.now() % ms), end.signal, clock)
     }

@@ -61,13 +61,13 @@ async function openPair(fields: Partial<MeteredVm> = {}, formats = { 'vm-costs':
   return { vms, active: await open(0, 'active'), standby: await open(1, 'backup') }
 }
 
-it('gives a standby the history, to which it adds after a takeover', async () => {
+it.each([31, 34])('a takeover after %i minutes loses at most the last one', async (count) => {
   const { active, standby } = await openPair()
-  await active.run(31)
-  expect(await standby.day()).toMatchObject({ sentBytes: 31_000 })
+  await active.run(count)
+  expect(await standby.day()).toMatchObject({ sentBytes: count * 1_000 })
   active.node.disconnect()
   const fetched = (await standby.day())?.sentBytes ?? 0
-  expect(fetched).toBeGreaterThanOrEqual(25_000)
+  expect(fetched).toBeGreaterThanOrEqual((count - 1) * 1_000)
   standby.state.role = 'active'
   standby.recorder.changed()
   await standby.run(10)
@@ -92,6 +92,15 @@ it('writes every quarter of an hour and when it stops, and goes on from there', 
   vms.pop()
   await active.restart()
   expect(existsSync(active.file)).toBe(false)
+})
+
+it('takes the disk writes from a host process that reports them', async () => {
+  const { active } = await openPair()
+  active.state.writtenBytes = 0
+  await active.run(1)
+  active.state.writtenBytes = 1e12
+  await active.run(1)
+  expect(await active.day()).toMatchObject({ writtenBytes: 1e12 })
 })
 
 it('writes no file while a member may not know its format', async () => {

@@ -109,9 +109,19 @@ it('reports a growing delay while no checkpoint ends, until the host has ended',
   const stats = () => ({
     delay: { delayMs: clock.now() - startedAt, maxDelayMs: 250, slowdown: 1 },
   })
-  const following = reporter.followDelay({ ended: end.promise, stats } as never, clock)
+  const following = reporter.followFigures({ ended: end.promise, stats } as never, clock)
   await clock.advance(20_500)
   expect(state()?.delay).toEqual({ delayMs: 20_000, maxDelayMs: 250, slowdown: 1 })
   end.resolve(undefined)
   await following
+})
+
+it('reports the disk writes of a guest that has no standby', async () => {
+  const clock = createVirtualClock()
+  const figures = { writtenBytes: 0 }
+  void reporter.followFigures({ ended: host.ended, stats: () => figures } as never, clock)
+  expect(state()?.writtenBytes).toBe(0)
+  figures.writtenBytes = 4_096
+  await clock.advance(5_000)
+  expect(state()?.writtenBytes).toBe(4_096)
 })
