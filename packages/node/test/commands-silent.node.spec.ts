@@ -1,6 +1,7 @@
 /** Tests commands against fake daemons that are silent or give scripted responses. */
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
+import { chmodSync } from 'node:fs'
 import { createServer, type RequestListener } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { askCommand, EXIT_NOT_READY, EXIT_SIGNAL_BASE } from '@mycelium/component'
@@ -84,6 +85,22 @@ it.for([
       `To do: mycelium --data-dir ${place.folder} up`,
     '',
   ])
+})
+
+const canHideUnits = spawnSync('unshare', ['-rm', 'test', '-d', '/etc/systemd']).status === 0
+
+it.for([
+  ['active', /^mycelium: the node's service is starting\. To do: .* status --wait/],
+  ['inactive', /^mycelium: no node runs here: /],
+] as const)('a command without a node tells if its service is %s', ([state, said], { skip }) => {
+  skip(!canHideUnits, 'needs a mount namespace and /etc/systemd')
+  place.put('systemd/system/mycelium.service', `[Service]\nReadWritePaths=${place.folder}\n`)
+  chmodSync(place.put('bin/systemctl', `#!/bin/sh\necho ActiveState=${state}\n`), 0o755)
+  const script = 'mount --bind "$0/systemd" /etc/systemd && PATH="$0/bin" exec "$@"'
+  const line = ['-rm', 'sh', '-c', script, place.folder, process.execPath, BUNDLE, 'ps', ...at]
+  const { status, stderr } = spawnSync('unshare', line, { encoding: 'utf8' })
+  expect(withoutWaiting(stderr)).toMatch(said)
+  expect(status).toBe(EXIT_NOT_READY)
 })
 
 describe('a daemon that fails', () => {

@@ -5,3 +5,4 @@
  */
 export { joinAndStart, joinOnly, setUp, type UpInit } from './first-start.ts'
 export { setUpStandalone } from './standalone.ts'
+export { isServiceStarted } from './systemd.ts'

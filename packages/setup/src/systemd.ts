@@ -145,6 +145,11 @@ export async function unitState(): Promise<UnitState> {
   }
 }
 
+/** Returns true if systemd runs the node of these paths, or is about to start it. */
+export async function isServiceStarted({ dataFolder }: Paths): Promise<boolean> {
+  return isUnitOf((await readUnit()) ?? '', dataFolder) && (await unitState()).isStarted
+}
+
 /**
  * Puts an earlier unit back into its earlier state.
  *

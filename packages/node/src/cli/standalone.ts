@@ -39,7 +39,10 @@ export async function upStandalone(init: UpInit, context: CommandContext): Promi
   return true
 }
 
-/** Returns the error to report when a command has found no node, which such a machine never has. */
+/**
+ * Returns the error to report when a command has found no node. Such a machine never has one, and
+ * `systemctl start` returns before a node listens.
+ */
 export async function explainMissingNode(
   cause: unknown,
   composition: Composition,
@@ -47,7 +50,12 @@ export async function explainMissingNode(
 ): Promise<unknown> {
   // The directory of a node may be unreadable, and that must not hide the first error.
   const standalone = await findStandalone(composition, paths).catch(() => undefined)
-  if (standalone === undefined) return cause
+  if (standalone === undefined) {
+    const { isServiceStarted } = await import('@mycelium/setup')
+    if (!(await isServiceStarted(paths).catch(() => false))) return cause
+    const fix = 'wait for it with mycelium status --wait; if that fails, see journalctl -u mycelium'
+    return new NotReadyError("the node's service is starting", { cause, fix })
+  }
   const problem = `this machine is no node, but ${standalone.what}`
   return (await standalone.isRunning())
     ? new NotReadyError(`${problem}, which runs`, { cause, fix: 'repeat this on a full node' })

@@ -237,7 +237,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
 
   get #here(): Running {
     if (this.running) return this.running
-    throw new NotReadyError('the node is starting')
+    throw new NotReadyError('the node is starting', { fix: 'mycelium status --wait' })
   }
 
   async start(): Promise<void> {
