@@ -75,8 +75,13 @@ export function renderVm(
     ...(vm.unreachable === undefined ? [] : ['', `unreachable from here: ${vm.unreachable}`]),
     ...(here ? ['', `here: ${here.role}, ${here.text}`, ...renderPace(here)] : []),
     ...(takeover ? [`taken over at epoch ${takeover.epoch}`] : []),
-    ...(output.length > 0 ? ['', ...output.map(plain)] : []),
+    ...(output.length > 0 ? ['', ...withoutRepeats(output).map(plain)] : []),
   ]
+}
+
+/** A project's guest repeats one line while it waits for its first deploy. */
+function withoutRepeats(lines: readonly string[]): readonly string[] {
+  return lines.filter((line, index) => line !== lines[index - 1])
 }
 
 function renderDevices(vm: Vm): readonly string[] {
