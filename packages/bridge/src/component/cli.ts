@@ -76,7 +76,7 @@ export const addBridge: AddCommand = (program, act) => {
     .option('--size <size>', 'most space for backups, as 50G', mebibytes(1, SIZE_MEBIBYTES_MAX))
     .option('--node <node>', 'node that keeps the backups (default: this one)')
     .option('--dir <path>', 'their directory there (default: in its data directory)')
-  const yes = (): Option => yesOption('do not ask, although it cuts off backups')
+  const yes = (): Option => yesOption('do not ask at a terminal, although it cuts off backups')
   add('unexport').argument('<export>', 'name of the export').addOption(yes())
   addImport(addPlain)
   add('unimport').argument('<export>', 'name of the import').addOption(yes())

@@ -12,7 +12,9 @@ export const PROJECT_KEY: SharedSecret<ProjectRecord> = new SharedSecret({
   contents: {
     'project-key': {
       title: 'the key, and perhaps the data, of a project',
-      fix: 'change the passwords in NAME, and accept the key, which works only from a full node',
+      fix:
+        'change the passwords in NAME. The key cannot be replaced, but you can keep it, because ' +
+        'a revoked machine cannot use it',
     },
   },
 })

@@ -39,7 +39,7 @@ export const addHttps: AddCommand = (program, act) => {
       'wait this long for DNS records (default: until public resolvers have them)',
       integer(1, DNS_WAIT_SECONDS_MAX),
     )
-    .addOption(yesOption('do not ask if this drops the alias'))
+    .addOption(yesOption('do not ask at a terminal if this drops the alias'))
   define('domain.set', setting)
   addToDomain('domain.remove', {
     alias: 'rm',

@@ -29,7 +29,7 @@ export const addEdge: AddCommand = (program, act) => {
   const remove = group
     .command('remove')
     .description(EDGE_COMMANDS['edge.remove'].summary)
-    .addOption(yesOption())
+    .addOption(yesOption('do not ask at a terminal'))
   addNodeOptions(remove).action(action('remove'))
   addPlaceOptions(
     group

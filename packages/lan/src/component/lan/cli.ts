@@ -94,7 +94,7 @@ const addRange: AddCommand = (lan, act) => {
     .command('range')
     .description('Reserve a range of LAN addresses for VMs, or use DHCP')
     .argument('<addresses>', 'address range, such as 192.168.1.240-249, or dhcp, own or none')
-    .addOption(yesOption('do not ask if the addresses are public, or if the VPN stops'))
+    .addOption(yesOption('do not ask at a terminal about public addresses or the VPN'))
   addNodeOptions(command).action(
     act(async (options: Options, context) => {
       const [range = ''] = command.args

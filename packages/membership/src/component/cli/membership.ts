@@ -74,7 +74,7 @@ const addRevoke: AddCommand = (program, act) => {
           .choices(['left', 'removed', 'compromised'])
           .default('removed'),
       )
-      .addOption(yesOption('do not ask if guests or the majority need that node')),
+      .addOption(yesOption('do not ask at a terminal if guests or the majority need that node')),
   ).action(lazy(act, 'revoke'))
 }
 

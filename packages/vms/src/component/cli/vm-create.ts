@@ -116,7 +116,7 @@ export function addCreate(vm: Command, act: Act): void {
     .option('--best-effort', 'never pause the VM; clients may see output that a failover undoes')
   addFailureOptions(addRuleOptions(create))
   addOwnLoaderOptions(create)
-  addNodeOptions(create.addOption(yesOption())).action(
+  addNodeOptions(create.addOption(yesOption('do not ask at a terminal'))).action(
     act(async ({ cloudInit, sshKey, ...given }: CreateOptions & CloudOptions, context) => {
       const name = checkArgument(create.args[0] ?? '', vmName)
       const { input, options } = readCreateOptions(name, given)
