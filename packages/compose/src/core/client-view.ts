@@ -2,7 +2,7 @@
 import { PROXY_SERVICE } from './https/proxy-backends.ts'
 import { type HttpsSite, urlOf } from './https/site.ts'
 import type { Conditions } from './project-health.ts'
-import type { ComposeModel } from './project-source.ts'
+import type { ComposeModel, ComposeService } from './project-source.ts'
 
 /** A silence counts once it has lasted this long, which is longer than a takeover. */
 const SILENT_MS_MIN = 20_000
@@ -13,7 +13,7 @@ const FIRST_ANSWER_MS_MAX = 300_000
 /** The most ports of one project that are probed. */
 const PORTS_MAX = 32
 /** The label of a service that lists the published ports at which nothing need listen. */
-const OPTIONAL_LABEL = 'mycelium.optional-ports'
+export const OPTIONAL_LABEL = 'mycelium.optional-ports'
 
 /** Something that clients use. */
 export type Target = {
@@ -68,11 +68,20 @@ export function portIn(label: string): number | undefined {
   return Number(/^port (\d+)$/.exec(label)?.[1]) || undefined
 }
 
+/** Returns the entries of a service's list of optional ports, whether they are valid or not. */
+export function optionalEntriesOf({ labels }: ComposeService): string[] {
+  return (labels?.[OPTIONAL_LABEL]?.split(',') ?? []).map((text) => text.trim()).filter(Boolean)
+}
+
+/** True for a port, or for a range that contains one. */
+export function isPortRange(text: string): boolean {
+  const [, first, last = first] = /^(\d{1,5})(?:-(\d{1,5}))?$/.exec(text) ?? []
+  return Math.max(1, Number(first)) <= Math.min(Number(last), 65_535)
+}
+
 /** Returns the ports and ranges, such as `7000-7010`, that the services declare as optional. */
 export function optionalPortsOf({ services }: ComposeModel): string[] | undefined {
-  const found = Object.values(services)
-    .flatMap(({ labels }) => labels?.[OPTIONAL_LABEL]?.split(',') ?? [])
-    .flatMap((text) => /^\d{1,5}(?:-\d{1,5})?$/.exec(text.trim())?.[0] ?? [])
+  const found = Object.values(services).flatMap(optionalEntriesOf).filter(isPortRange)
   return found.length > 0 ? found.slice(0, PORTS_MAX) : undefined
 }
 

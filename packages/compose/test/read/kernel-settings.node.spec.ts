@@ -30,10 +30,12 @@ it('settings of the whole kernel go to the guest, and the plan says so', async (
     ['kernel.shmmax', 'net.core.somaxconn', 'net/ipv4/ip_forward'],
     [],
   ])
+  const effect = (value: string): string =>
+    `is set for the whole guest: all services get ${value}, even if the guest's default is higher`
   expect(warnings.filter((line) => line.includes('sysctls'))).toEqual([
-    'compose.yaml:5: sysctls: vm.max_map_count is set for the whole guest',
-    'compose.yaml:6: sysctls: net.core.rmem_max is set for the whole guest',
-    'compose.yaml:13: sysctls: net.ipv4.ping_group_range is set for the whole guest',
+    `compose.yaml:5: sysctls: vm.max_map_count ${effect('262144')}`,
+    `compose.yaml:6: sysctls: net.core.rmem_max ${effect('7500000')}`,
+    `compose.yaml:13: sysctls: net.ipv4.ping_group_range ${effect('0 5')}`,
   ])
 })
 

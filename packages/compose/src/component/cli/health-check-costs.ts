@@ -41,8 +41,8 @@ export function healthCheckLines(
   const more = checks.length > NAMED_MAX ? ` and ${checks.length - NAMED_MAX} more` : ''
   const cost =
     survive === 'memory' && standbyCount > 0
-      ? `they send about ${bytesText(runCount * RUN_BYTES * standbyCount)} a day to standbys, ` +
-        'or more if they start a large program'
+      ? `they add roughly ${bytesText(runCount * RUN_BYTES * standbyCount)} a day to the ` +
+        "guest's other traffic to standbys, or more if they start a large program"
       : 'each takes CPU time, and makes Docker write to its disk'
   return [
     `${named.join(', ')}${more}: up to ${runCount} health checks a day`,

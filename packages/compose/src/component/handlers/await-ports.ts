@@ -1,7 +1,13 @@
 /** Waits until the published TCP ports of a deployed project answer. See ADR 187. */
 import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
-import { isOptional, PATIENCE_MS, portTargets, type Target } from '../../core/client-view.ts'
+import {
+  isOptional,
+  PATIENCE_MS,
+  portIn,
+  portTargets,
+  type Target,
+} from '../../core/client-view.ts'
 import type { ProjectSource } from '../../core/project-source.ts'
 import { listed, noteOf, troublesOf } from '../../core/troubles.ts'
 import { withLinks } from '../../core/web-links.ts'
@@ -10,6 +16,8 @@ import { askForHttp, ownSubnets, probe, probersOf } from '../client-probes.ts'
 import type { ProjectView } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { describe } from '../describe.ts'
+import { FINDINGS } from '../findings.ts'
+import type { ProjectRecord } from '../store.ts'
 
 const POLL_INTERVAL_MS = 2_000
 /** The conditions of a service whose ports are awaited. */
@@ -72,13 +80,22 @@ async function watch(
       continue
     }
     const known = isNear ? await askForHttp(context, record, { lan, answering }, call) : record
-    const notes = troublesOf({ name, unanswered: { late, silent: [], unheld: [] } }).map(noteOf)
     const now = view.state === 'starting' ? await describe(context, known, lan, call) : view
     return {
       // A service that has failed since is the verdict's matter, and changes no exit code.
       ...(now.state === 'running' ? now : view),
       urls: withLinks(view.urls, known.httpCandidates),
-      notes: [...notes, ...view.notes],
+      notes: [...lateNotes(record, late), ...view.notes],
     }
   }
+}
+
+/** For ports that have never answered, the note has the remedy of the finding that would follow. */
+function lateNotes({ name, answered }: ProjectRecord, late: readonly string[]): string[] {
+  const numbers = late.flatMap((label) => (answered?.[label] ? [] : (portIn(label) ?? []))).join()
+  const unused = FINDINGS['port-unused']({ project: name, ports: numbers, numbers })
+  const more = numbers && `. If it stays silent, ${unused.fix}`
+  return troublesOf({ name, unanswered: { late, silent: [], unheld: [] } }).map(
+    ({ message, fix }) => noteOf({ message, fix: fix + more }),
+  )
 }

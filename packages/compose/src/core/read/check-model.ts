@@ -3,6 +3,7 @@
  */
 import { advise, type Advised, prefixed } from '@mycelium/interface/errors'
 import { SERIAL_PATH } from '../../constants.ts'
+import { isPortRange, OPTIONAL_LABEL, optionalEntriesOf } from '../client-view.ts'
 import { asksForRollback } from '../failure-action.ts'
 import { asksToStartFirst } from '../https/start-first.ts'
 import { guestSettingsOf } from '../kernel-settings.ts'
@@ -76,6 +77,7 @@ export function checkModel(
     checkKeys(service, within)
     checkUpdateConfig(service, within)
     checkSharing(service, containers, within)
+    checkOptionalPorts(service, within)
     const [platform] = textsAt(service, 'platform')
     if (platform?.includes('/') && !PLATFORMS[architecture].test(platform)) {
       within(['platform']).refuse(
@@ -120,8 +122,12 @@ function checkKernelSettings({ services }: ComposeModel, at: RemarksAt): void {
       const remarks = at(['services', service, 'sysctls'], name)
       const other = earlier.get(name)
       earlier.set(name, { service, value })
-      if (other === undefined) remarks.warn(`sysctls: ${name} is set for the whole guest`)
-      else if (other.value !== value) {
+      if (other === undefined) {
+        remarks.warn(
+          `sysctls: ${name} is set for the whole guest: all services get ${value}, even if the ` +
+            "guest's default is higher",
+        )
+      } else if (other.value !== value) {
         remarks.refuse(
           advise(
             `sysctls: ${name} applies to the whole guest, and ${other.service} gives it another ` +
@@ -191,6 +197,17 @@ function checkUpdateConfig(service: ComposeService, at: RemarksAt): void {
   for (const key of Object.keys(valueAt(service, 'deploy.update_config') ?? {})) {
     if (!heeded.includes(key))
       at(['deploy', 'update_config', key]).warn(`deploy.update_config.${key}: ${SWARM}`)
+  }
+}
+
+function checkOptionalPorts(service: ComposeService, at: RemarksAt): void {
+  for (const entry of optionalEntriesOf(service).filter((one) => !isPortRange(one))) {
+    at(['labels', OPTIONAL_LABEL], OPTIONAL_LABEL).warn(
+      advise(
+        `${OPTIONAL_LABEL}: "${entry}" is neither a port nor a range, and is ignored`,
+        'list published ports, such as "6881,7000-7010"',
+      ),
+    )
   }
 }
 

@@ -13,7 +13,7 @@ it('counts the runs of a day, and names the most frequent check first', () => {
   }
   expect(linesOf(services)).toEqual([
     'db every 10 s, web every 30 s, worker every 90 s: up to 13440 health checks a day',
-    expect.stringContaining('about 6.6 GiB a day to standbys'),
+    expect.stringContaining("add roughly 6.6 GiB a day to the guest's other traffic"),
   ])
   expect(linesOf(services, { backups: 2 })[1]).toContain('13.1 GiB')
   for (const settings of [{ backups: 0 }, { survive: 'disk' }])
@@ -39,6 +39,6 @@ it('names the services with a TCP port and no health check', () => {
     { service: 'dns', port: 53, protocol: 'udp' },
   ] as const
   expect(uncheckedLines({ model: { services } as ComposeModel, ports })).toEqual([
-    expect.stringMatching(/^no health check is given for db: /),
+    'no health check is given for db, so only open ports are checked',
   ])
 })

@@ -61,6 +61,7 @@ it('names a port that stays silent, and neither fails nor proposes the drill', a
   expect(project.state).toBe('running')
   const text = deployedLines(project, true).join()
   expect(text).toContain(`Clients get no answer yet from port ${port}. To do: `)
+  expect(text).toContain(`the label mycelium.optional-ports=${port} and deploy again`)
   expect(text).not.toContain(DRILL)
 
   const records = new ProjectStore(kit.deps)
