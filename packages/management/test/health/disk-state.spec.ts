@@ -3,8 +3,10 @@ import { type DiskCheck, DiskState, FULL_CHECKS_MAX } from '../../src/core/healt
 
 const LOW = 'nearly-full'
 
-function play(...checks: DiskCheck[]): DiskCheck[] {
-  const state = new DiskState()
+type Check = DiskCheck<string>
+
+function play(...checks: Check[]): Check[] {
+  const state = new DiskState<string>()
   return checks.map((found) => (state.checked(found), state.current))
 }
 
@@ -14,6 +16,6 @@ it('a full disk stays full until it has room', () => {
 })
 
 it('a disk that keeps a little room is only nearly full after a while', () => {
-  const low = Array.from({ length: FULL_CHECKS_MAX + 1 }, (): DiskCheck => LOW)
+  const low = Array.from({ length: FULL_CHECKS_MAX + 1 }, (): Check => LOW)
   expect(play('full', ...low).slice(-2)).toEqual(['full', LOW])
 })
