@@ -189,8 +189,41 @@ it('a revoked full node has no secret unnamed, no port and no request left', asy
     expect((found as { keys: string[] }).keys.filter((key) => key !== 'config/page')).toEqual([])
   })
 
-  // Only the two ports between members stay, at which nobody is admitted.
-  await eventually(() => expect(portsOfBob()).toHaveLength(2))
+  await eventually(() => expect(portsOfBob()).toEqual([]))
   await bob[Symbol.asyncDispose]()
   expect(await reachedWithKeyOf(place.path('bob'), ann, false)).toEqual([])
+})
+
+it('a node whose certificate is revoked has no port until it rejoins', async () => {
+  await using place = new Place()
+  const run = (line: string, node = 'ann') =>
+    must(...line.split(' '), '--data-dir', place.path(node))
+  const start = async (name: string, host: string) => {
+    const made = Promise.withResolvers<NodeContext>()
+    const probe: Component = {
+      ...{ name: 'probe', starts: 'always' },
+      load: async () => (context) => (made.resolve(context as never), { handlers: {} }),
+    }
+    const paths = pathsOf({ dataDir: place.path(name) })
+    const values = { ...SETTINGS, listen: [`/ip4/${host}/tcp/0`] }
+    const loaded = await configOf(paths, [{ name: 'test', values }])
+    const effective = { ...loaded, composition: new Composition([...COMPONENTS, probe]) }
+    const logger = createLogger({ level: 'error', form: 'json', write: () => {}, unixMs: Date.now })
+    daemons.use(await startDaemon({ logger }, { paths, effective, version: '0.0.0' }))
+    await run('status --wait', name)
+    return (await made.promise).membership
+  }
+  const token = async () => place.put('token', await run('token create --type light'))
+  await using daemons = new AsyncDisposableStack()
+  await run('init --name garden')
+  const ann = await start('ann', '127.0.0.1')
+  await run(`join --token-file ${await token()}`, 'bob')
+  const { serial } = (await start('bob', '127.0.0.2')).status().network!.certificate
+  expect(portsOfBob()).toHaveLength(2)
+
+  await ann.revoke({ serial }, 'removed')
+  await eventually(() => expect(portsOfBob()).toEqual([]))
+  await run(`rejoin --token-file ${await token()}`, 'bob')
+  await eventually(() => expect(portsOfBob()).toHaveLength(2))
+  await run('status --wait', 'bob')
 })

@@ -72,6 +72,9 @@ class HostingFabric extends Mesh implements Fabric {
   #lan: Disposable | undefined
   #starting: Promise<void> | undefined
   #stopping: Promise<void> | undefined
+  /** The last change of the listeners, after which the next one runs. */
+  #changing: Promise<void> | undefined
+  #isListening = false
 
   constructor(deps: Defaulted<FabricDeps>, config: FabricConfig) {
     super(deps, config)
@@ -90,6 +93,18 @@ class HostingFabric extends Mesh implements Fabric {
 
   async dialAddress(address: string, options: AbortOptions = {}): Promise<unknown> {
     return await this.#started.dialAddress(address, options)
+  }
+
+  setListening(isListening: boolean): Promise<void> {
+    const change = async (): Promise<void> => {
+      await this.#starting
+      if (!this.#host || this.#stopping || isListening === this.#isListening) return
+      this.#lan?.[Symbol.dispose]()
+      await this.#host.setListening(isListening)
+      this.#isListening = isListening
+      if (isListening) await this.#discoverMembers()
+    }
+    return (this.#changing = Promise.allSettled([this.#changing]).then(change))
   }
 
   get #started(): FabricHost {
@@ -121,6 +136,7 @@ class HostingFabric extends Mesh implements Fabric {
       if (this.#stopping !== undefined) throw new FabricStoppedError({ cause })
       throw new FabricListenError(this.#config.listen, { cause })
     }
+    this.#isListening = true
     const { nodeId, addresses } = this
     this.deps.logger.log('info', 'fabric started', { nodeId, addresses })
     if (this.#stopping === undefined) this.begin()
@@ -145,11 +161,8 @@ class HostingFabric extends Mesh implements Fabric {
 
   async #stop(): Promise<void> {
     this.end()
-    try {
-      await this.#starting
-    } catch {
-      // The caller of `start` has received this error.
-    }
+    // Their callers have received their errors.
+    await Promise.allSettled([this.#starting, this.#changing])
     this.#lan?.[Symbol.dispose]()
     this.#host?.reservations[Symbol.dispose]()
     using deadline = new Deadline(this.deps.clock, STOP_TIMEOUT_MS)

@@ -67,6 +67,8 @@ interface FabricServices extends ServiceMap {
 interface Internals {
   readonly transportManager: {
     getAddrs(): Multiaddr[]
+    listen(addresses: Multiaddr[]): Promise<void>
+    unlisten(addresses: Multiaddr[]): Promise<void>
     getTransports(): readonly (Transport & { readonly reservationStore?: ReservationStore })[]
     /** Dials without the queue, which joins all dials of a peer and limits the time of each. */
     dial(address: Multiaddr, options: { readonly signal: AbortSignal }): Promise<Connection>
@@ -79,6 +81,7 @@ export interface FabricHost {
   readonly meshHost: MeshHost
   readonly reservations: Reservations
   dialAddress(address: string, options: AbortOptions): Promise<unknown>
+  setListening(isListening: boolean): Promise<void>
 }
 
 /** Creates a fabric's libp2p host without starting it. */
@@ -143,7 +146,14 @@ export async function createHost(
     const signals = [deadline.signal, ...(signal ? [signal] : [])]
     return await transports.dial(multiaddr(address), { signal: AbortSignal.any(signals) })
   }
-  return { host, meshHost: meshHostOf(host, transports, encryptions), reservations, dialAddress }
+  const setListening = async (isListening: boolean): Promise<void> => {
+    const addresses = config.listen.map((address) => multiaddr(address))
+    // An attempt that failed may have opened some of them.
+    await transports.unlisten(addresses)
+    if (isListening) await transports.listen(addresses)
+  }
+  const meshHost = meshHostOf(host, transports, encryptions)
+  return { host, meshHost, reservations, dialAddress, setListening }
 }
 
 /**

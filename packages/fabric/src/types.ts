@@ -92,6 +92,12 @@ export interface Fabric extends TypedEvents<FabricEvents>, Startable {
    * Rejects with a `TypeError` if the fabric is not started.
    */
   dialAddress?(address: string, options?: AbortOptions): Promise<unknown>
+  /**
+   * Closes the ports of `listen` with the connections that they accepted, and ends `quietMdns`, or
+   * opens them again. The fabric still dials. It does nothing before `start`. Rejects with libp2p's
+   * error if a port is taken, and may then be called again.
+   */
+  setListening?(isListening: boolean): Promise<void>
   /** Stops dialling the peer. An existing connection stays open. */
   forget(peer: NodeId): void
   /**
@@ -122,7 +128,7 @@ export interface Fabric extends TypedEvents<FabricEvents>, Startable {
 /** A fabric inside an existing libp2p host, with which it starts and stops. */
 export type FabricService = Omit<
   Fabric,
-  keyof Startable | 'libp2p' | 'useOutsideRelay' | 'dialAddress'
+  keyof Startable | 'libp2p' | 'useOutsideRelay' | 'dialAddress' | 'setListening'
 >
 
 export interface OutsideRelayInit {

@@ -47,6 +47,18 @@ describe.skipIf(!mayRun)(`two machines on a LAN${NOT_TRIED}`, () => {
     await bob.ask('poll')
     expect(await bob.ask('untilUp', b, a)).toEqual([a])
     expect(await ann.ask('untilUp', a, b)).toEqual([b])
+    await ann.ask('release')
+  })
+
+  it('a node that stops listening has no port, and is found again when it listens', async () => {
+    const ports = () => ann.execute(['ss', '--no-header', '--listening', '--tcp', '--udp', '-n'])
+    const a = await ann.ask('start', GARDEN)
+    await expect.poll(ports, { timeout: 60_000 }).toMatch(/^udp .*:5353 [^]*^tcp /m)
+    await ann.ask('setListening', a, false)
+    await expect.poll(ports, { timeout: 60_000 }).toBe('')
+    await ann.ask('setListening', a, true)
+    await expect.poll(ports, { timeout: 60_000 }).toMatch(/^udp .*:5353 [^]*^tcp /m)
+    expect(await bob.ask('untilUp', await bob.ask('start', GARDEN), a)).toEqual([a])
   })
 
   it('a node warns while another program keeps the port to itself, and recovers', async () => {

@@ -99,6 +99,11 @@ export class LinkListeners {
     await this.#webSockets?.listen()
   }
 
+  /** Closes the ports, or opens those that are closed. Accepted connections stay. */
+  setListening(isListening: boolean): void {
+    for (const servers of [this.#direct, this.#webSockets]) servers?.setListening(isListening)
+  }
+
   /** Stops accepting, and resolves when all accepted connections have closed. */
   async close(): Promise<void> {
     const closed = [this.#direct.close(), this.#webSockets?.close()]
@@ -125,6 +130,7 @@ class HostServers {
   readonly #create: () => Server | Promise<Server>
   readonly #servers: Server[] = []
   #isClosed = false
+  #isOpening = false
 
   constructor(where: Where, logger: Logger | undefined, create: () => Server | Promise<Server>) {
     this.#where = where
@@ -141,6 +147,17 @@ class HostServers {
       this.#logger?.log('warn', 'cannot listen for links', { host, error: String(error) })
     this.#servers.push(...(await listenOnHosts({ ...this.#where, create: this.#create, skipped })))
     if (this.#isClosed) await this.close()
+  }
+
+  setListening(isListening: boolean): void {
+    if (!isListening) for (const server of this.#servers.splice(0)) server.close()
+    if (!isListening || this.#isOpening || this.#servers.length > 0) return
+    this.#isOpening = true
+    this.listen()
+      .catch((error: unknown) =>
+        this.#logger?.log('warn', 'cannot listen for links', { error: String(error) }),
+      )
+      .finally(() => (this.#isOpening = false))
   }
 
   async close(): Promise<void> {

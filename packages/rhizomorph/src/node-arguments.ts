@@ -19,6 +19,7 @@ const INIT: Shape<NodeChannelsInit> = {
   credentials: 'object',
   listen: 'object',
   fallbackPorts: 'array?',
+  isListening: 'function?',
   reachable: 'function',
   linksMax: 'number?',
   linksMin: 'number?',

@@ -124,6 +124,7 @@ class IntroducedChannels implements NodeChannels {
       relays: ______,
       isRelay: _______,
       rendezvous: _________,
+      isListening: __________,
       engine,
       webSockets: ________,
       ...rest
@@ -270,6 +271,7 @@ class IntroducedChannels implements NodeChannels {
           this.drop(remote, new Error(`${remote} is no longer authorized`))
       }
       this.#rendezvous.drop((node) => !trust.mayLink(node))
+      this.#listeners.setListening(this.#init.isListening?.() ?? true)
       if (!this.#ends.signal.aborted) this.#recheckLater()
     })
     this.#ends.signal.addEventListener('abort', cancel, { once: true })

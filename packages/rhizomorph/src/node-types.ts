@@ -49,6 +49,11 @@ export interface NodeChannelsInit extends ChannelInit {
    * @default none
    */
   readonly fallbackPorts?: readonly number[]
+  /**
+   * Is asked every 5 s. The ports are closed while it returns false.
+   * @default they stay open
+   */
+  readonly isListening?: () => boolean
   /** Hosts under which peers reach this node now. */
   readonly reachable: () => readonly string[]
   /**

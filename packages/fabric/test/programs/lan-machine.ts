@@ -27,6 +27,8 @@ const procedures = {
     await whenever([fabric], () => isUp(fabric, peer))
     return fabric.peers.map((view) => view.peer)
   },
+  setListening: async (node: NodeId, isListening: boolean) =>
+    await fabrics.get(node)!.setListening?.(isListening),
   /** Makes every fabric read its interfaces again. */
   poll: async () => clock.elapse(5_000),
   /** Binds the mDNS port as another responder does, until `release`. */

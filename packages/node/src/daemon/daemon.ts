@@ -398,6 +398,8 @@ class RunningNode implements AsyncDisposable, ViewedNode {
   #listen({ parts, fabric, bootstrap, warnings }: Running): void {
     const { membership } = parts
     const announce = (): void => {
+      // The check `listening` reports a port that another program has taken meanwhile.
+      fabric.setListening?.(!this.isRevoked).catch(() => {})
       this.#announce()
       warnings.logNew()
       cancel = this.clock.schedule(this.clock.now() + ADDRESSES_MS, announce)
