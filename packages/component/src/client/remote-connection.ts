@@ -5,6 +5,7 @@ import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { setTimeout } from 'node:timers/promises'
 import { connect, type TLSSocket } from 'node:tls'
+import { connectPatiently } from '@mycelium/interface/net'
 import { codeOf, NotReadyError } from '../errors.ts'
 import { addressesIn, learnAddresses, readAddresses } from './context-addresses.ts'
 import { type Login, readContext } from './context-file.ts'
@@ -61,13 +62,11 @@ async function connectFirst(
   given: AbortSignal | undefined,
 ): Promise<{ readonly socket: TLSSocket; readonly address: string }> {
   const settled = new AbortController()
-  const attempts = addresses.map(async (address, index) => {
-    const signal = AbortSignal.any([settled.signal, ...(given ? [given] : [])])
-    await setTimeout(index * ATTEMPT_DELAY_MS, undefined, { signal })
+  const attempt = async (address: string, options: object, signal: AbortSignal) => {
     const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? []
     // The explicit option overrides NODE_TLS_REJECT_UNAUTHORIZED.
     const trust = { ca, servername: API_HOST_NAME, rejectUnauthorized: true }
-    const socket = connect({ host, port: Number(port), ...trust })
+    const socket = connect({ host, port: Number(port), ...trust, ...options })
     socket.setTimeout(CONNECT_MS_MAX)
     const late = (): void =>
       void socket.destroy(Object.assign(new Error('no answer'), { code: 'ETIMEDOUT' }))
@@ -80,6 +79,11 @@ async function connectFirst(
       socket.on('error', () => {}).destroy()
       throw error
     }
+  }
+  const attempts = addresses.map(async (address, index) => {
+    const signal = AbortSignal.any([settled.signal, ...(given ? [given] : [])])
+    await setTimeout(index * ATTEMPT_DELAY_MS, undefined, { signal })
+    return await connectPatiently((options) => attempt(address, options, signal))
   })
   return await Promise.any(attempts).catch(({ errors }: AggregateError) => {
     given?.throwIfAborted()

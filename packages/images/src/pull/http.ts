@@ -3,7 +3,8 @@
  */
 import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
-import { type AbortOptions, CONNECTION_ATTEMPT_MS } from '@mycelium/interface'
+import type { AbortOptions } from '@mycelium/interface'
+import { connectPatiently } from '@mycelium/interface/net'
 import { DOCUMENT_BYTES_MAX } from '../core/oci.ts'
 import type { PullProblem } from '../errors.ts'
 import type { Chunks } from '../import/file-part.ts'
@@ -54,7 +55,9 @@ export async function ask(first: URL, requestOptions: RequestOptions): Promise<A
   let isSameOrigin = true
   for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
     isSameOrigin &&= url.origin === first.origin
-    const response = await send(url, isSameOrigin ? requestOptions : open)
+    const response = await connectPatiently((socket) =>
+      send(url, isSameOrigin ? requestOptions : open, socket),
+    )
     const { statusCode: status = 0, headers } = response
     if (!REDIRECTS.includes(status) || headers.location === undefined)
       return { url, status, response }
@@ -95,7 +98,11 @@ export async function* bodyOf(
   }
 }
 
-async function send(url: URL, requestOptions: RequestOptions): Promise<IncomingMessage> {
+async function send(
+  url: URL,
+  requestOptions: RequestOptions,
+  socket: object,
+): Promise<IncomingMessage> {
   const { authorization, form, signal, silenceMs } = requestOptions
   const headers = {
     'user-agent': 'mycelium',
@@ -103,10 +110,7 @@ async function send(url: URL, requestOptions: RequestOptions): Promise<IncomingM
     ...(authorization !== undefined && { authorization }),
     ...(form && { 'content-type': 'application/x-www-form-urlencoded' }),
   }
-  const options = {
-    ...{ method: form ? 'POST' : 'GET', headers, signal, timeout: silenceMs },
-    autoSelectFamilyAttemptTimeout: CONNECTION_ATTEMPT_MS,
-  }
+  const options = { method: form ? 'POST' : 'GET', headers, signal, timeout: silenceMs, ...socket }
   return await new Promise((resolve, reject) => {
     const request = (url.protocol === 'https:' ? httpsRequest : httpRequest)(url, options)
     let waiting: { destroy(error: Error): void } = request

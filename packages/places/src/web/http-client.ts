@@ -1,12 +1,12 @@
 import http from 'node:http'
 import https from 'node:https'
 import {
-  CONNECTION_ATTEMPT_MS,
   PLACE_FILE_BYTES_MAX,
   PlaceDeniedError,
   PlaceFullError,
   PlaceUnavailableError,
 } from '@mycelium/interface'
+import { connectPatiently } from '@mycelium/interface/net'
 import { CONNECTIONS_MAX, TRIES_MAX } from '../constants.ts'
 import { isOwnHost } from '../own-host.ts'
 import { errorClassOf, TransientError } from '../transient.ts'
@@ -68,10 +68,7 @@ export class HttpClient {
     this.#address = address
     this.#protocol = address.base.startsWith('https:') ? https : http
     const options = { keepAlive: true, timeout: IDLE_MS, maxSockets: CONNECTIONS_MAX }
-    this.#agent = new this.#protocol.Agent({
-      ...options,
-      autoSelectFamilyAttemptTimeout: CONNECTION_ATTEMPT_MS,
-    })
+    this.#agent = new this.#protocol.Agent(options)
   }
 
   async fetch(message: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
@@ -117,31 +114,40 @@ export class HttpClient {
     this.#agent.destroy()
   }
 
-  #send(message: HttpRequest, signal: AbortSignal, tries: number): Promise<http.IncomingMessage> {
+  async #send(
+    message: HttpRequest,
+    signal: AbortSignal,
+    tries: number,
+  ): Promise<http.IncomingMessage> {
+    try {
+      return await connectPatiently((socket) => this.#request(message, signal, socket))
+    } catch (error) {
+      signal.throwIfAborted()
+      const { code = 'no answer' } = error as NodeJS.ErrnoException
+      // Servers close idle connections, and new ones when they are busy.
+      if ((code === 'ECONNRESET' || code === 'EPIPE') && tries > 1)
+        return await this.#send(message, signal, tries - 1)
+      // Omit the cause, because a parser error contains what the server sent.
+      throw new (errorClassOf(code))(this.#address.url, explained(code))
+    }
+  }
+
+  #request(
+    message: HttpRequest,
+    signal: AbortSignal,
+    socket: object,
+  ): Promise<http.IncomingMessage> {
     const { method, path, body, base = this.#address.base } = message
     const headers = { 'user-agent': 'mycelium', 'cache-control': 'no-cache', ...message.headers }
     return new Promise((resolve, reject) => {
       signal.throwIfAborted()
-      const options = { method, headers, agent: this.#agent }
+      const options = { method, headers, agent: this.#agent, ...socket }
       const request = this.#protocol.request(base + path, options)
       // The `signal` option is unsuitable: it stays with the connection, which later calls reuse.
       const abort = (): void => void request.destroy()
       signal.addEventListener('abort', abort)
       request.on('close', () => signal.removeEventListener('abort', abort))
-      let isAnswered = false
-      request.on('response', (response) => {
-        isAnswered = true
-        resolve(response)
-      })
-      request.on('error', ({ code = 'no answer' }: NodeJS.ErrnoException) => {
-        if (isAnswered) return
-        // Servers close idle connections, and new ones when they are busy.
-        if ((code === 'ECONNRESET' || code === 'EPIPE') && tries > 1)
-          resolve(this.#send(message, signal, tries - 1))
-        // Omit the cause, because a parser error contains what the server sent.
-        else reject(new (errorClassOf(code))(this.#address.url, explained(code)))
-      })
-      request.end(body)
+      request.on('response', resolve).on('error', reject).end(body)
     })
   }
 }

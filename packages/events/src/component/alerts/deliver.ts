@@ -5,6 +5,7 @@ import http from 'node:http'
 import https from 'node:https'
 import { text } from 'node:stream/consumers'
 import { codeOf, UsageError } from '@mycelium/component'
+import { connectPatiently } from '@mycelium/interface/net'
 import { within } from '@mycelium/interface/system'
 import { DELIVERY_MS_MAX } from '../../constants.ts'
 import type { AlertMessage } from '../../core/alert-message.ts'
@@ -112,11 +113,13 @@ function send(
     auth: login && `${login.user}:${login.password}`,
     agent: false,
   }
-  return inTime(stopped, async (signal) => {
-    const request = (url.protocol === 'https:' ? https : http).request(url, { ...options, signal })
+  const send = async (more: http.RequestOptions): Promise<void> => {
+    const request = (url.protocol === 'https:' ? https : http).request(url, { ...options, ...more })
     const responded = new Promise<http.IncomingMessage>((resolve, reject) => {
       request.on('response', resolve)
-      request.on('error', (error) => reject(new Error(`the connection failed (${codeOf(error)})`)))
+      request.on('error', (cause) =>
+        reject(new Error(`the connection failed (${codeOf(cause)})`, { cause })),
+      )
       request.on('close', () => reject(new Error('it closed the connection')))
       request.end(body)
     })
@@ -130,7 +133,8 @@ function send(
     } finally {
       request.destroy()
     }
-  })
+  }
+  return inTime(stopped, (signal) => connectPatiently((socket) => send({ ...socket, signal })))
 }
 
 /** Returns the start of a refusal in JSON or plain text, without the secrets that it repeats. */
