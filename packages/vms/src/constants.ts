@@ -16,8 +16,8 @@ export const VMS_SERVICE = 'mycelium-vms'
 export const DETAIL_CHARS_MAX = 512
 
 /**
- * The key that each start and each new VM with a gateway writes, so that two cannot both take the
- * last memory or the last place.
+ * The key that each start and each new VM writes, so that two cannot both take the last memory or
+ * the last place at a gateway.
  */
 export const ADMISSION_GUARD_KEY = 'placement/vm-gateway-guard'
 

@@ -33,10 +33,10 @@ const CACHE_LAG_MS_MAX = 5_000
 
 type Elsewhere = (taken: readonly string[]) => Promise<VmDefinition>
 
-interface ChangeOptions extends AbortOptions {
+interface WriteOptions extends AbortOptions {
   /**
-   * Checks the changed VM against all VMs, and returns what to store. It runs again if another VM
-   * is admitted before that is stored.
+   * Checks the new or changed VM against all VMs, and returns it with the hosts that have room. It
+   * runs again if another VM is admitted before that is stored.
    */
   readonly admit?: (vm: VmDefinition, all: readonly VmDefinition[]) => Promise<VmDefinition>
 }
@@ -159,11 +159,12 @@ export class VmStore implements AsyncDisposable {
    */
   async create(
     definition: VmDefinition,
-    { elsewhere, ...options }: AbortOptions & { readonly elsewhere?: Elsewhere } = {},
+    { elsewhere, ...options }: WriteOptions & { readonly elsewhere?: Elsewhere } = {},
   ): Promise<VmDefinition> {
     const taken: string[] = []
     for (let next = definition; ; next = await elsewhere(taken)) {
-      if (await this.#tryCreate(next, options)) return next
+      const created = await this.#tryCreate(next, options)
+      if (created) return created
       const { name, network: { address = '' } = {} } = next
       if (await this.find(name, options)) throw new ConflictError(`there is a VM ${name} already`)
       if (elsewhere === undefined || taken.push(hostOf(address)) === ATTEMPTS_MAX)
@@ -171,25 +172,28 @@ export class VmStore implements AsyncDisposable {
     }
   }
 
-  async #tryCreate(definition: VmDefinition, options: AbortOptions): Promise<boolean> {
+  async #tryCreate(
+    definition: VmDefinition,
+    { admit, ...options }: WriteOptions,
+  ): Promise<VmDefinition | undefined> {
     const { name } = definition
     const alongside = this.#reservations(name, addressKeysOf(definition))
     const key = VMS_PREFIX + name
-    if (definition.namespace === undefined && definition.gateways.length === 0)
-      return await this.#records.create(key, { value: definition, alongside }, options)
     const free = [key, ...alongside.map((put) => put.key)].map((key) => ({ key, modRevision: 0n }))
     const decide = async (): Promise<RecordUpdate<VmDefinition | undefined>> => {
       const stored = await Promise.all(free.map((one) => this.#state.get(one.key, options)))
       if (stored.some(Boolean)) return { value: undefined, isUnchanged: true }
-      const quota = await this.checkQuota({ after: definition }, options)
-      const room = await this.checkGatewayRoom(definition, options)
+      const room = await this.#admissionGuard(options)
+      const value = admit ? await admit(definition, await this.list(options)) : definition
+      const quota = await this.checkQuota({ after: value }, options)
+      await this.checkGatewayRoom(value, options)
       return {
-        value: definition,
+        value,
         alongside: [...alongside, ...quota.alongside, ...room.alongside],
         conditions: [...free, ...quota.conditions, ...room.conditions],
       }
     }
-    return (await this.#records.update(key, decide, options)).value !== undefined
+    return (await this.#records.update(key, decide, options)).value
   }
 
   #reservations(name: string, keys: readonly string[]) {
@@ -236,11 +240,8 @@ export class VmStore implements AsyncDisposable {
   async checkGatewayRoom(
     vm: Pick<VmDefinition, 'gateways' | 'network'>,
     options: AbortOptions,
-  ): Promise<RecordGuard> {
-    if (vm.gateways.length === 0) return { alongside: [], conditions: [] }
-    const guard = await this.#admissionGuard(options)
-    checkGatewayRoom(vm, await this.list(options), this.#directory)
-    return guard
+  ): Promise<void> {
+    if (vm.gateways.length > 0) checkGatewayRoom(vm, await this.list(options), this.#directory)
   }
 
   /** It must be read before the VMs that a check counts. */
@@ -266,7 +267,7 @@ export class VmStore implements AsyncDisposable {
   async change(
     name: string,
     change: (before: VmDefinition) => VmDefinition | undefined,
-    { admit, ...options }: ChangeOptions = {},
+    { admit, ...options }: WriteOptions = {},
   ): Promise<VmDefinition> {
     const decide = async (before: VmDefinition = refuseUnknown(name)) => {
       const wanted = change(before)

@@ -24,6 +24,7 @@ import {
   whyCrowded,
 } from '../placement/host-warnings.ts'
 import { distanceOf, linkOf } from '../placement/host-link.ts'
+import type { HostsOptions } from '../placement/placement.ts'
 import type { FoundImage } from '../images/image-manager.ts'
 import { portsOf } from '../images/made-images.ts'
 import { planOwnLoader } from '../own-loader/plan.ts'
@@ -109,8 +110,7 @@ export async function defineVm(
   { find, fields, ...options }: DefineOptions,
 ): Promise<VmDefinition> {
   const { definitions } = vms
-  const { name, image: imageName, memoryMebibytes, backups: standbyCount, unprotected } = asked
-  const { ttlMs, pacing, maxDelayMs, sendMbitMax, apartFrom, rules } = asked
+  const { name, backups: standbyCount, unprotected } = asked
   checkPrivate(asked, asked.ports ?? [])
   checkHolding(unprotected, standbyCount)
   checkMaxDelay(asked)
@@ -121,54 +121,64 @@ export async function defineVm(
   const place = (one: typeof asked) => platformFor(vms, one, options)
   const unmet = asked.fits ? await unmetOfNew(vms, asked, { image: found, place }) : []
   const input = withoutUnmet(asked, unmet)
-  const { cpus, tuning } = input
   const loader = planOwnLoader(input, found)
   const wishes = { ...input, ...loader }
   checkSurvival(wishes)
   checkMemory(input, found)
-  const { ref: image, diskBytes } = found
-  const survival = planSurvival(wishes, diskBytes)
-  const { platform, hosts } = await platformFor(vms, { ...wishes, ...survival }, options)
+  const survival = planSurvival(wishes, found.diskBytes)
+  const placeAmong = (counted: HostsOptions) =>
+    platformFor(vms, { ...wishes, ...survival }, { ...options, ...counted })
+  const first = await placeAmong({})
   // Choose the address only now, because another VM may take one while the image is built.
-  const way = input.network ? await networkFor(vms, input, { ...options, opens: true }) : undefined
+  let way = input.network ? await networkFor(vms, input, { ...options, opens: true }) : undefined
   const { view } = await vms.leases.view(name)
-  const lan = lanOf(vms, input, hosts, way)
-  const kind = { ...survival, ...applianceOf(input), ...loader, ...platform, ...lan, ...fields }
-  const plain: VmDefinition = {
-    ...kind,
-    version: versionOf({ ...kind, rules, tuning }),
-    name,
-    id: randomBytes(8).toString('hex'),
-    image,
-    memoryMebibytes,
-    ...(input.accelerator && { keepsAccelerator: true }),
-    cpus,
-    restart: input.restart,
-    backups: standbyCount,
-    unprotected,
-    hosts: [...hosts],
-    ...(way ? connectionOf(way) : { gateways: [] }),
+  const id = randomBytes(8).toString('hex')
+  const define = ({ platform, hosts }: PlatformPlan): VmDefinition => {
+    const lan = lanOf(vms, input, hosts, way)
+    const kind = { ...survival, ...applianceOf(input), ...loader, ...platform, ...lan, ...fields }
+    const plain: VmDefinition = {
+      ...kind,
+      ...settingsOf(input),
+      version: versionOf({ ...kind, rules: input.rules, tuning: input.tuning }),
+      id,
+      image: found.ref,
+      hosts: [...hosts],
+      ...(way ? connectionOf(way) : { gateways: [] }),
+      isNew: true,
+      bootEpoch: String(view.epoch),
+    }
+    const planned = vms.userData.sealed(vms.withNewDevices(plain))
+    checkKernelArguments(planned, found)
+    vms.placement.checkReaders(planned)
+    return planned
+  }
+  return await definitions.create(define(first), {
+    ...options,
+    elsewhere: async (taken) => {
+      way = await networkFor(vms, input, { ...options, opens: true, taken })
+      return define(first)
+    },
+    // Another VM may have taken the room since, or may be too new for this node's cache.
+    admit: async (_, all) => define(await placeAmong({ all })),
+  })
+}
+
+/** Returns the fields of a definition that only the input decides. */
+function settingsOf(input: CommandInput<'vm.create'>) {
+  const { name, image, memoryMebibytes, cpus, restart, backups, unprotected, tuning } = input
+  const { ttlMs, pacing, maxDelayMs, sendMbitMax, apartFrom, rules } = input
+  return {
+    ...{ name, memoryMebibytes, cpus, restart, backups, unprotected, ttlMs, apartFrom },
+    ...(input.accelerator && { keepsAccelerator: true as const }),
     ports:
       input.ports ??
-      (input.privatePorts ? [] : portsOf(imageName)).map((port) => ({ own: port, guest: port })),
-    ttlMs,
-    apartFrom,
+      (input.privatePorts ? [] : portsOf(image)).map((port) => ({ own: port, guest: port })),
     ...(rules && { rules }),
     ...(pacing && { pacing }),
     ...(maxDelayMs && { maxDelayMs }),
     ...(tuning && { tuning }),
     ...(sendMbitMax !== undefined && { sendMbitMax }),
-    isNew: true,
-    bootEpoch: String(view.epoch),
   }
-  const planned = vms.userData.sealed(vms.withNewDevices(plain))
-  checkKernelArguments(planned, found)
-  vms.placement.checkReaders(planned)
-  const elsewhere = async (taken: readonly string[]): Promise<VmDefinition> => ({
-    ...planned,
-    ...connectionOf(await networkFor(vms, input, { ...options, opens: true, taken })),
-  })
-  return await definitions.create(planned, { ...options, elsewhere })
 }
 
 /** @throws {UsageError} the VM would have a second card without a first */
@@ -350,7 +360,7 @@ function checkMemory(
 async function platformFor(
   vms: VmManager,
   input: CommandInput<'vm.create'> & Pick<VmDefinition, 'firmware' | 'growsRoot'>,
-  options: AbortOptions,
+  options: AbortOptions & HostsOptions,
 ): Promise<PlatformPlan> {
   const { name, apartFrom, backups, memoryMebibytes, survive, cpus, accelerator } = input
   for (const other of apartFrom) await definitionOf(vms, other)
