@@ -391,6 +391,11 @@ static int set_up_card(void) {
   /* The LAN must not learn the addresses of the guest's other interfaces. */
   set("/proc/sys/net/ipv4/conf/" CARD "/arp_ignore", "1");
   set("/proc/sys/net/ipv4/conf/" CARD "/arp_announce", "2");
+  /*
+   * An ICMP error about a published port must leave by eth0. Without a source, it would be routed
+   * to eth1, and get the address of eth0 only afterwards, by the engine's NAT.
+   */
+  set("/proc/sys/net/ipv4/icmp_errors_use_inbound_ifaddr", "1");
   /* Otherwise a container engine that turns forwarding on would end autoconfiguration. */
   set("/proc/sys/net/ipv6/conf/" CARD "/accept_ra", "2");
   /* A Thread border router announces its network as a route, which the kernel would ignore. */

@@ -1,6 +1,7 @@
-/* Runs ../../guest/lan.c in this network namespace. Its DHCP client outlives this process. */
-#include <stddef.h>
-
+/*
+ * usage: join-lan [ADDRESS]. Runs ../../guest/lan.c in this network namespace, whose eth0 has that
+ * address. Its DHCP client outlives this process.
+ */
 #include "../../guest/lan.h"
 
-int main(void) { return join_lan("guest", NULL) < 0; }
+int main(int count, char **words) { return join_lan("guest", count > 1 ? words[1] : 0) < 0; }
