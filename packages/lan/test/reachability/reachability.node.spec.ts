@@ -65,6 +65,8 @@ const SOURCES = {
 } as const
 /** These are measured while the gateway has a tunnel to their edge. */
 const EDGE_SOURCES = { 'public side of the edge': 'visitor', edge: 'takenEdge' } as const
+/** The row of the daemon's connections to git servers, which is measured with Kubernetes. */
+const FETCH = 'fetch of `deploy --git`'
 const TARGETS = {
   LAN: both('lan', 80, '192.168.1.1'),
   'VPN device': both('tablet', 80, '10.76.0.3'),
@@ -196,12 +198,14 @@ describe.skipIf(!mayRun)(
      *
      * @returns the cells that are not as expected
      */
-    async function measure(cells: readonly Cell[]): Promise<string[]> {
+    async function measure(cells: readonly Cell[], roundCount = ROUNDS): Promise<string[]> {
       const missing = () => cells.filter((cell) => cell.isOpen !== false && !isReached(cell))
-      const rounds = Array.from({ length: ROUNDS }, (_, at) => round + 1 + at)
+      const rounds = Array.from({ length: roundCount }, (_, at) => round + 1 + at)
       for (round of rounds) {
         await probe(cells)
-        const again = setInterval(() => void probe(missing()), 500) // datagrams may be lost
+        // Datagrams may be lost. A fetch has none, and costs a process.
+        const lost = () => missing().filter(({ name }) => !name.startsWith(FETCH))
+        const again = setInterval(() => void probe(lost()), 500)
         await vi
           .waitUntil(() => missing().length === 0, { timeout: 60_000, interval: 20 })
           .catch(() => {}) // The result lists the missing cells.
@@ -235,7 +239,8 @@ describe.skipIf(!mayRun)(
     function measureWith(page: Table): Promise<string[]> {
       const sources = { ...SOURCES, pod: 'job' } as const
       const targets = { ...TARGETS, ...KUBERNETES_TARGETS }
-      expect(Object.keys(page).sort()).toEqual(Object.keys({ ...sources, ...EDGE_SOURCES }).sort())
+      const rows = [...Object.keys({ ...sources, ...EDGE_SOURCES }), FETCH]
+      expect(Object.keys(page).sort()).toEqual(rows.sort())
       expect(Object.keys(page['pod'] ?? {})).toEqual(Object.keys(targets))
       const ways = tcp('blog', ENDPOINT_PORT, '10.77.0.1')
       const endpoint = { name: 'an endpoint', from: 'blog', ways, isOpen: true } as const
@@ -275,6 +280,19 @@ describe.skipIf(!mayRun)(
     it('with Kubernetes, which is enabled while the guests and their passts run', async () => {
       await site.enableKubernetes()
       expect(await measureWith(readPage(false))).toEqual([])
+    })
+
+    it('by the fetch of deploy --git, while Kubernetes is enabled', async () => {
+      const targets = Object.entries({ ...TARGETS, ...KUBERNETES_TARGETS })
+      const cells = targets.map(([target, ways]): Cell => ({
+        name: `${FETCH} -> ${target}`,
+        from: 'ann',
+        ways: ways
+          .filter(({ protocol, host }) => protocol === 'tcp' && isIPv4(host))
+          .map((way) => ({ ...way, protocol: 'fetch' })),
+        isOpen: readPage(false)[FETCH]?.[target],
+      }))
+      expect(await measure(cells, 2)).toEqual([])
     })
 
     it('through the edge, and from an edge that a stranger has taken over', async () => {

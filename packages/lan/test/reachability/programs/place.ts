@@ -17,8 +17,11 @@ import type { Cards } from '../plug-in.ts'
 
 /** One attempt to reach a target. */
 export interface Probe {
-  /** `link` reaches a private port of the VM `host` through the links to its gateway. */
-  readonly protocol: 'tcp' | 'udp' | 'link'
+  /**
+   * `link` reaches a private port of the VM `host` through the links to its gateway.
+   * `fetch` connects by TCP as the fetch of `deploy --git` does.
+   */
+  readonly protocol: 'tcp' | 'udp' | 'link' | 'fetch'
   readonly host: string
   readonly port: number
   readonly fromPort?: number
@@ -48,12 +51,20 @@ const responseAt = (offset: number, bytes: number): Buffer =>
   Buffer.alloc(bytes).map((_, at) => (offset + at) % 251) as Buffer
 
 function send({ protocol, host, port, fromPort, fromAddress, hello, token }: Probe): void {
-  if (protocol === 'tcp') {
-    const socket = connect({ host, port, localAddress: fromAddress, localPort: fromPort })
+  const write = (socket: Socket): void => {
     socket
       .on('error', ignore)
       .end(hello ? Buffer.concat([hello, Buffer.from(`\n${token}`)]) : token)
     closers.push(() => socket.destroy())
+  }
+  if (protocol === 'tcp') {
+    write(connect({ host, port, localAddress: fromAddress, localPort: fromPort }))
+  } else if (protocol === 'fetch') {
+    const ended = new AbortController()
+    closers.push(() => ended.abort())
+    import('@mycelium/gateway')
+      .then(({ connectAsGuest }) => connectAsGuest({ ip: host, port }, ended))
+      .then(write, ignore)
   } else if (protocol === 'udp') {
     const socket = createSocket({ type: 'udp4', reuseAddr: true }).on('error', ignore)
     socket.bind(fromPort ?? 0, fromAddress, () =>
