@@ -92,6 +92,7 @@ export {
   type Findings,
   splitRemedy,
   type StatusWarning,
+  type Wording,
   type Severity,
 } from './core/findings.ts'
 export { bytesText, renderDuration } from './core/units.ts'

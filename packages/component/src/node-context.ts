@@ -11,6 +11,7 @@ import type {
   Random,
 } from '@mycelium/interface'
 import type { ComponentLoader } from './component-loader.ts'
+import type { StatusWarning } from './core/findings.ts'
 import type { History } from './core/history.ts'
 import type { NodeNames } from './core/node-names.ts'
 import type { NodeLabels } from './core/placement-rules.ts'
@@ -90,7 +91,8 @@ export interface NodeContext extends OfflineContext {
   /** The queue in which all components of this machine wait with boots, copies and scrubs. */
   readonly heavyWork?: HeavyWork
   /** Returns the warnings of `status`, which include the faults of all connected members. */
-  readonly warnings?: () => NonNullable<NodeStatus['warnings']>
+  readonly warnings?: () => (NonNullable<NodeStatus['warnings']>[number] &
+    Pick<StatusWarning, 'wording'>)[]
   /** Returns true once a member has refused this node because it is revoked. */
   readonly isSelfRevoked?: () => boolean
   readonly history?: History

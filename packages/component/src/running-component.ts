@@ -3,7 +3,7 @@ import type { MirrorInit } from '@mycelium/interface/mirror'
 import type { CommandSpecs, Handlers } from './command-spec.ts'
 import type { CommandTracer } from './command-tracer.ts'
 import type { Supplier } from './component-loader.ts'
-import type { Finding } from './core/findings.ts'
+import type { Finding, Wording } from './core/findings.ts'
 import type { KnownSecret } from './core/known-secrets.ts'
 import type { Metric } from './core/metric.ts'
 import type { NodeNames } from './core/node-names.ts'
@@ -38,6 +38,8 @@ export interface Fault {
   readonly subject?: string
   /** True if something does not work. Otherwise it is a warning. */
   readonly isCritical?: boolean
+  /** Without it, the first line of the verdict has the whole message. */
+  readonly wording?: Wording
 }
 
 /**

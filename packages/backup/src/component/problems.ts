@@ -21,14 +21,15 @@ export function problemsOf(
   now: UnixMs,
   intervals: Intervals = LOCAL_INTERVALS,
 ): Finding[] {
-  const named = { what: subjectOf(key), disk: key === NETWORK_KEY ? '' : key }
+  const isNetwork = key === NETWORK_KEY
+  const named = { what: subjectOf(key), disk: isNetwork ? '' : key, startsWithWord: isNetwork }
   return [
     saveProblemOf(named, outcomes, now),
     testProblemOf(named, outcomes, now, intervals),
   ].flatMap((one) => one ?? [])
 }
 
-type Named = Readonly<Record<'what' | 'disk', string>>
+type Named = Readonly<Record<'what' | 'disk', string> & { startsWithWord: boolean }>
 
 function saveProblemOf(
   named: Named,

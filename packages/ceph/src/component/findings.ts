@@ -6,6 +6,7 @@ export const FINDINGS = defineFindings({
     scope: 'machine',
     severity: 'warning',
     message: '{why}',
+    headline: 'it cannot use Ceph',
     fix: 'see mycelium ceph show',
   },
 })

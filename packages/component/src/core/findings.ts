@@ -18,8 +18,16 @@ export interface FindingKind {
    */
   readonly scope: 'machine' | 'network'
   readonly severity: Severity
-  /** What is wrong, without a capital letter or a full stop. */
+  /**
+   * What is wrong, without a capital letter or a full stop. Here and in `fix`, `{this node}` and
+   * `{this machine}` stand for those words in `status`, and for the node's name in the verdict.
+   */
   readonly message: Template
+  /**
+   * What the first line of the verdict says.
+   * @default the template of `message` up to its first colon or semicolon
+   */
+  readonly headline?: Template
   /** What to do. If the value of `{why}` has the field `remedy`, that replaces it. */
   readonly fix: Template
   /** The placeholder that tells findings of this kind apart, so that each has its own alert. */
@@ -41,6 +49,16 @@ export interface FindingKind {
   readonly code?: string
 }
 
+/**
+ * How the verdict, alerts and the history say a finding. The texts may have the placeholders
+ * `{this node}` and `{this machine}`. A fault has only a headline, since it follows a node's name.
+ */
+export interface Wording {
+  readonly headline: string
+  readonly message?: string
+  readonly fix?: string
+}
+
 /** Something that is wrong now. */
 export interface Finding {
   /** The code of its kind. */
@@ -49,6 +67,7 @@ export interface Finding {
   readonly fix: string
   readonly subject?: string
   readonly kind: FindingKind
+  readonly wording?: Wording
 }
 
 /** A finding as `status` has it. */
@@ -61,16 +80,18 @@ export interface StatusWarning {
   readonly subject?: string | undefined
   readonly isAdvice?: boolean | undefined
   readonly isCritical?: boolean | undefined
+  /** Without it, as from an earlier release, the message is shown as it is. `status` omits it. */
+  readonly wording?: Wording | undefined
 }
 
 type PlaceholdersOf<Text> = Text extends `${string}{${infer Name}}${infer Rest}`
-  ? Name | PlaceholdersOf<Rest>
+  ? Exclude<Name, 'this node' | 'this machine'> | PlaceholdersOf<Rest>
   : Text extends readonly (infer Part)[]
     ? PlaceholdersOf<Part>
     : never
 
 type NamesOf<Kind extends FindingKind> =
-  | PlaceholdersOf<Kind['message'] | Kind['fix']>
+  | PlaceholdersOf<Kind['message'] | Kind['fix'] | Kind['headline']>
   | (Kind extends { readonly subject: infer Name extends string } ? Name : never)
 
 /** For each kind, the function that makes a finding from the values of its placeholders. */
@@ -82,9 +103,15 @@ export type Findings<Kinds extends Readonly<Record<string, FindingKind>>> = {
 
 type Values<Names extends string> = {
   readonly [Name in Names]: string | number | ('why' extends Name ? Advised : never)
+} & {
+  /**
+   * Whether the verdict may capitalize the message. The case of a name must stay.
+   * @default true, unless its template starts with a placeholder
+   */
+  readonly startsWithWord?: boolean
 }
 
-type AnyValues = Readonly<Record<string, string | number | Advised>>
+type AnyValues = Readonly<Record<string, string | number | boolean | Advised>>
 
 /** Declares kinds of findings by their codes. The compiler checks the values of each report. */
 export function defineFindings<const Kinds extends Readonly<Record<string, FindingKind>>>(
@@ -112,12 +139,29 @@ export function splitRemedy(text: string): [cause: string, remedy?: string] {
 function createFinding(name: string, kind: FindingKind, values: AnyValues): Finding {
   const textOf = (key: string): string => withoutRemedy(advisedOf(values[key]))
   const fill = (template: Template): string =>
-    [template]
-      .flat()
-      .join(' ')
+    joined(template)
       .replaceAll(/\{(\w+)\}/g, (_, key: string) => textOf(key))
       .trimEnd()
   const subject = kind.subject === undefined ? {} : { subject: textOf(kind.subject) }
   const { remedy: fix = fill(kind.fix) } = advisedOf(values['why'])
-  return { name, message: fill(kind.message), fix, ...subject, kind }
+  const template = joined(kind.message)
+  const message = fill(template)
+  const headline = fill(kind.headline ?? template.replace(/[:;] .*/, ''))
+  const { startsWithWord = !template.startsWith('{') } = values
+  const opened = (text: string): string =>
+    startsWithWord ? text.charAt(0).toUpperCase() + text.slice(1) : text
+  const local = (text: string): string => text.replaceAll(/\{(this \w+)\}/g, '$1')
+  const wording = isFault({ kind })
+    ? { headline: local(headline) }
+    : { headline: opened(headline), message: opened(message), fix }
+  return { name, message: local(message), fix: local(fix), ...subject, kind, wording }
+}
+
+function joined(template: Template): string {
+  return [template].flat().join(' ')
+}
+
+/** Returns true if all members are told of a finding. */
+export function isFault({ kind }: Pick<Finding, 'kind'>): boolean {
+  return kind.scope === 'machine' && kind.severity !== 'advice'
 }

@@ -132,24 +132,29 @@ export function brokenRules(
   { subject, rules, nodes }: RuledWork,
   labels: NodeLabels,
 ): { readonly name: string; readonly message: string; readonly fix: string }[] {
-  return placementFindings({ subject, rules, nodes }, labels).map(({ kind: _, ...texts }) => texts)
+  return placementFindings({ subject, rules, nodes }, labels).map(({ name, message, fix }) => ({
+    name,
+    message,
+    fix,
+  }))
 }
 
 /** Returns a finding for each node that breaks `require`, and each label that no node has. */
 export function placementFindings(
-  { subject: what, rules, nodes }: RuledWork,
+  { subject, rules, nodes }: RuledWork,
   labels: NodeLabels,
 ): Finding[] {
   if (rules === undefined) return []
+  const work = { what: subject, startsWithWord: true }
   const existing = new Set([...labels.values()].flat())
   const unknown = KINDS.flatMap((kind) =>
     (rules[kind] ?? [])
       .filter((term) => !isNodeId(term) && !existing.has(term))
-      .map((label) => SHARED_FINDINGS['unknown-label']({ what, rule: kind, label })),
+      .map((label) => SHARED_FINDINGS['unknown-label']({ ...work, rule: kind, label })),
   )
   const misplaced = nodes.flatMap((node) => {
     const { unmet } = judgeNode(rules, { node, labels: labels.get(node) })
-    return unmet === undefined ? [] : SHARED_FINDINGS.misplaced({ what, node, unmet })
+    return unmet === undefined ? [] : SHARED_FINDINGS.misplaced({ ...work, node, unmet })
   })
   // Nothing can be moved while no machine has a required label.
   const isHopeless = rules.require?.some((term) => !isNodeId(term) && !existing.has(term))

@@ -31,14 +31,9 @@ import type { Judge, Trust } from '../trust.ts'
 import { checkMetric, checkOffer } from './check-reports.ts'
 import type { NodeCommand } from './checked-command.ts'
 import { ComponentSlot, type SlotDeps } from './component-slot.ts'
+import { isFault } from '../core/findings.ts'
 import { FINDINGS } from './findings.ts'
-import {
-  isFault,
-  type ShownFinding,
-  ShownFindings,
-  withoutEffects,
-  withoutKind,
-} from './shown-findings.ts'
+import { type ShownFinding, ShownFindings, withoutEffects, withoutKind } from './shown-findings.ts'
 import { type JudgeSource, trustBy } from './trust.ts'
 
 /** How long an unused component keeps running. Commands tend to come in bursts. */

@@ -15,6 +15,7 @@ export const FINDINGS = defineFindings({
     subject: 'check',
     delayMs: 10_000,
     message: '{check}: {why}',
+    headline: 'its check {check} fails',
     fix: 'read the log of that node',
   },
 })

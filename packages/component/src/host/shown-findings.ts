@@ -26,11 +26,6 @@ export class ShownFindings {
   }
 }
 
-/** Returns true if all members are told of a finding. */
-export function isFault({ kind }: Finding): boolean {
-  return kind.scope === 'machine' && kind.severity !== 'advice'
-}
-
 export function withoutKind({ kind: { severity }, ...finding }: Finding): ShownFinding {
   if (severity === 'warning') return finding
   return { ...finding, ...(severity === 'advice' ? { isAdvice: true } : { isCritical: true }) }

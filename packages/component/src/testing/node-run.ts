@@ -153,7 +153,7 @@ export class NodeRun implements AsyncDisposable {
   }
 
   problems(): readonly Fault[] {
-    return [...this.#host.faults(), ...this.#host.warnings()]
+    return [...this.#host.faults(), ...this.#host.warnings()].map(({ wording: _, ...one }) => one)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -25,8 +25,10 @@ const CAUSES: Readonly<Record<string, readonly string[]>> = {
 /** The findings about a machine that can cost a service its standby, or the network a vote. */
 const OUT_OF_SERVICE = ['unreachable', 'drain', 'data-disk-full', 'data-disk-hung']
 
-/** The first words that get a capital. Any other may be a name, whose case must stay. */
-const FIRST_WORD = /^(?:the|these|a|no|nothing|two|another|other|old|members|decisions) /
+/** A finding with the sentence that the first line of the verdict has for it. */
+export interface HeadedFinding extends VerdictFinding {
+  readonly headline: string
+}
 
 /** The kinds that only the verdict has. That of a service is named after its state. */
 export const VERDICT_FINDINGS = defineFindings({
@@ -206,7 +208,7 @@ export const VERDICT_FINDINGS = defineFindings({
  * gravest. Among equals, drains come first, then the services that keep clients out or lack
  * protection, and then causes before their effects.
  */
-export function findingsOf(facts: NetworkFacts): VerdictFinding[] {
+export function findingsOf(facts: NetworkFacts): HeadedFinding[] {
   if (facts.survey === 'revoked') return surveyFindings(facts)
   const surveyed = surveyFindings(facts)
   const isUrgent = ({ key, isExpected }: VerdictFinding): boolean =>
@@ -219,7 +221,7 @@ export function findingsOf(facts: NetworkFacts): VerdictFinding[] {
   ]
   const isNeeded = facts.survey === NO_MAJORITY || surveyed.some(({ key }) => key.endsWith('#down'))
   const death = VERDICT_FINDINGS[isNeeded ? 'needed' : 'unreachable']
-  const deathFinding = ({ name, node }: MachineFacts): VerdictFinding =>
+  const deathFinding = ({ name, node }: MachineFacts): HeadedFinding =>
     inVerdict(death({ name, node }))
   const isLast = ({ key }: VerdictFinding): boolean => LAST.includes(key.replace(/\/.*/, ''))
   const last = all.filter(isLast).sort((one, other) => one.key.localeCompare(other.key))
@@ -232,17 +234,19 @@ export function findingsOf(facts: NetworkFacts): VerdictFinding[] {
 
 /** Returns the finding of a node that cannot use the shared state. */
 export function noMajorityFinding(observer: string): VerdictFinding {
-  return inVerdict(VERDICT_FINDINGS[NO_MAJORITY]({ observer }))
+  return withoutHeadline(inVerdict(VERDICT_FINDINGS[NO_MAJORITY]({ observer })))
 }
 
-function inVerdict({ name, subject, message, fix, kind }: Finding): VerdictFinding {
-  // Any other first word is a name, whose case must stay.
-  const isWord = String(kind.message).startsWith('the ')
+export function withoutHeadline({ headline: _, ...finding }: HeadedFinding): VerdictFinding {
+  return finding
+}
+
+function inVerdict(finding: Finding): HeadedFinding {
+  const { name, subject, kind } = finding
   return {
     key: subject === undefined ? name : `${name}/${subject}`,
     severity: kind.severity,
-    message: sentence(isWord ? capitalized(message) : message),
-    fix,
+    ...sentencesOf(finding),
     ...(kind.dependsOn && { dependsOn: kind.dependsOn }),
   }
 }
@@ -252,7 +256,7 @@ function isDead({ isReachable, drain = '' }: MachineFacts): boolean {
   return !isReachable && !/^(?:drained|rebooting)/.test(drain)
 }
 
-function machineFindings(machine: MachineFacts): VerdictFinding[] {
+function machineFindings(machine: MachineFacts): HeadedFinding[] {
   const { name, node, isReachable, drain, hasExpiredCertificate } = machine
   if (drain !== undefined) {
     const kind = drain === 'resuming' ? drain : drain.includes('reboot') ? 'reboot' : 'drain'
@@ -263,24 +267,19 @@ function machineFindings(machine: MachineFacts): VerdictFinding[] {
 }
 
 /** Words a warning of `status` for a reader who does not sit at the node that gives it. */
-export function warningFinding(warning: StatusWarning, observer: string): VerdictFinding {
+export function warningFinding(warning: StatusWarning, observer: string): HeadedFinding {
   const { name, node, subject, isAdvice, isCritical } = warning
-  const [message = '', fix = ''] = [warning.message, warning.fix].map((text) =>
-    node === undefined ? text.replaceAll(/\bthis (?:node|machine)\b/g, observer) : text,
-  )
   return {
     key: [name, node, subject].filter((part) => part !== undefined).join('/'),
     severity: isAdvice ? 'advice' : isCritical ? 'critical' : 'warning',
-    message: sentence(message.replace(FIRST_WORD, capitalized)),
-    fix,
+    ...sentencesOf(warning, (text) => text.replaceAll(/\{this \w+\}/g, observer)),
     ...(Object.hasOwn(CAUSES, name) && { dependsOn: CAUSES[name] }),
   }
 }
 
-function surveyFindings(facts: NetworkFacts): VerdictFinding[] {
+function surveyFindings(facts: NetworkFacts): HeadedFinding[] {
   const { survey, observer, machines } = facts
-  if (survey === 'no-majority') return [noMajorityFinding(observer)]
-  if (survey === 'revoked') return [inVerdict(VERDICT_FINDINGS.revoked({ observer }))]
+  if (typeof survey === 'string') return [inVerdict(VERDICT_FINDINGS[survey]({ observer }))]
   if ('failure' in survey) {
     const why = { message: survey.failure, remedy: survey.remedy }
     return [inVerdict(VERDICT_FINDINGS.unchecked({ observer, why }))]
@@ -300,7 +299,7 @@ function surveyFindings(facts: NetworkFacts): VerdictFinding[] {
   return all.map((one) => (isMaintenance && isHarmless(one) ? { ...one, isExpected: true } : one))
 }
 
-function serviceFindings(report: ServiceReport): VerdictFinding[] {
+function serviceFindings(report: ServiceReport): HeadedFinding[] {
   const { kind, name, state, remedy, remedies, dependsOn, isSilent, details } = report
   const besides = [
     ['at-risk', 'risk'],
@@ -310,7 +309,7 @@ function serviceFindings(report: ServiceReport): VerdictFinding[] {
   const findingOf = (
     code: (typeof BAD_STATES)[number] | 'deploying' | (typeof besides)[number][0],
     why: Advised,
-  ): VerdictFinding => ({
+  ): HeadedFinding => ({
     ...inVerdict(VERDICT_FINDINGS[code]({ kind, name, why, details })),
     key: `${kind}/${name}#${code}`,
   })
@@ -328,7 +327,7 @@ function serviceFindings(report: ServiceReport): VerdictFinding[] {
 }
 
 /** Reports the machines whose failure would stop the whole network. */
-function riskFindings({ shortfalls }: Survey, machines: readonly MachineFacts[]): VerdictFinding[] {
+function riskFindings({ shortfalls }: Survey, machines: readonly MachineFacts[]): HeadedFinding[] {
   const needed = machines.filter(({ node }) =>
     shortfalls.get(node)?.some(({ severity }) => severity === 'blocked'),
   )
@@ -345,7 +344,7 @@ function riskFindings({ shortfalls }: Survey, machines: readonly MachineFacts[])
 function siteFindings(
   survey: Survey,
   { sites = [], survivesSiteLoss }: NetworkFacts,
-): VerdictFinding[] {
+): HeadedFinding[] {
   if (!survivesSiteLoss) return []
   const needed = sites.filter((site) =>
     survey.siteShortfalls?.get(site)?.some(({ severity }) => severity === 'blocked'),
@@ -355,8 +354,13 @@ function siteFindings(
   return [inVerdict(VERDICT_FINDINGS['site-needed']({ which }))]
 }
 
-function capitalized(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1)
+/** @param fill - fills the placeholders that a wording has for its node */
+function sentencesOf(
+  said: Pick<StatusWarning, 'message' | 'fix' | 'wording'>,
+  fill = (text: string): string => text,
+): Pick<HeadedFinding, 'headline' | 'message' | 'fix'> {
+  const { message = said.message, fix = said.fix, headline = message } = said.wording ?? {}
+  return { headline: sentence(fill(headline)), message: sentence(fill(message)), fix: fill(fix) }
 }
 
 function sentence(text: string): string {

@@ -1,7 +1,7 @@
 /** Decides whether all is well, which machine may fail, and what to do. */
 import type { ServiceReport, Shortfall } from '@mycelium/component/core'
 import type { VerdictFinding, MachineFacts, NetworkFacts, Survey } from './facts.ts'
-import { findingsOf } from './findings.ts'
+import { findingsOf, type HeadedFinding, withoutHeadline } from './findings.ts'
 
 export interface MachineOverview extends Pick<MachineFacts, 'witnessLink'> {
   readonly node: string
@@ -58,7 +58,7 @@ export function overviewOf(facts: NetworkFacts): Overview {
     services: survey?.services ?? [],
     machines,
     ...(sites.length > 0 && { sites }),
-    findings,
+    findings: findings.map(withoutHeadline),
   }
 }
 
@@ -84,7 +84,7 @@ function effectOf(shortfalls: readonly Shortfall[] | undefined): Omit<SiteOvervi
 
 /** Says what is wrong, and which machine may fail. */
 function openingOf(
-  findings: readonly VerdictFinding[],
+  findings: readonly HeadedFinding[],
   machines: readonly MachineOverview[],
 ): string[] {
   const problems = findings.filter(({ severity }) => severity !== 'advice')
@@ -99,18 +99,15 @@ function isInService({ state, mayFail }: MachineOverview): boolean {
   return state === 'up' || mayFail === false
 }
 
-function problemSentences(problems: readonly VerdictFinding[]): string[] {
+function problemSentences(problems: readonly HeadedFinding[]): string[] {
   // A dead machine must not hide that something does not work.
   const outage = problems.find(({ severity }) => severity === 'critical')
-  const told = problems.filter((one, at) => at === 0 || one === outage).map(headlineOf)
+  const told = problems
+    .filter((one, at) => at === 0 || one === outage)
+    .map(({ headline }) => headline)
   const more = problems.length - told.length
   if (more === 0) return told
   return [...told, more === 1 ? 'There is 1 more problem.' : `There are ${more} more problems.`]
-}
-
-/** Returns a finding's first clause. A single word before a colon only names its machine. */
-function headlineOf({ message }: VerdictFinding): string {
-  return `${/^(?:\S+: )*.*?(?=[:;.] |\.?$)/s.exec(message)?.[0]}.`
 }
 
 /** Says which site may fail. Nothing is said if that is not known of any. */

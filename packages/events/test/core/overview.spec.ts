@@ -1,4 +1,9 @@
-import type { ServiceReport, Shortfall } from '@mycelium/component/core'
+import {
+  defineFindings,
+  type ServiceReport,
+  type Shortfall,
+  type StatusWarning,
+} from '@mycelium/component/core'
 import { expect, it } from 'vitest'
 import type { Survey } from '../../src/core/facts.ts'
 import { type MachineFacts, type NetworkFacts, overviewOf } from '../../src/index.ts'
@@ -27,6 +32,18 @@ const web = (state: ServiceReport['state'], message = 'why'): ServiceReport => {
 }
 const THREE = { ann: {}, bob: {}, cat: {} }
 const NEEDED = { ann: { costs: BLOCKED }, bob: { costs: BLOCKED } }
+
+/** Returns a warning whose kind has this template. */
+function declared(message: string, what = '', more = {}): StatusWarning {
+  const kind = {
+    scope: 'network',
+    severity: 'warning',
+    message,
+    fix: 'restart {this node}',
+  } as const
+  const make: (...values: never[]) => StatusWarning = defineFindings({ any: kind }).any
+  return make({ what, ...more } as never)
+}
 
 it.each([
   ['well', 'All is well. Any one machine may fail.', factsOf(THREE, web('running'))],
@@ -141,7 +158,7 @@ it('warns of a risk to a service that runs', () => {
 })
 
 it('counts warnings, but not advice', () => {
-  const warning = { name: 'state-full', message: 'the state is full', fix: 'free it' }
+  const warning = declared('the state is full')
   const verdictWith = (more: object) =>
     overviewOf({ ...factsOf(THREE), warnings: [{ ...warning, ...more }] }).verdict
   expect(verdictWith({})).toMatch(/^The state is full\. /)
@@ -240,13 +257,40 @@ it('warns if a network that is to survive the loss of a site would not', () => {
 })
 
 it.each([
-  ['old backups were not checked: no restic. Run: apt install', 'Old backups were not checked.'],
-  ['bob: the disk of 1.5 GB is full; it is old', 'bob: the disk of 1.5 GB is full.'],
-  ['a.example does not resolve', 'a.example does not resolve.'],
-])('says only the first clause of: %s', (message, headline) => {
-  const warnings = [{ name: 'any', message, fix: 'fix it' }]
-  const { verdict } = overviewOf({ ...factsOf(THREE), warnings })
+  ['old backups were not checked: {what}', 'no restic. Run: apt', 'Old backups were not checked.'],
+  ['guests have {what} GB; they are old', '1.5', 'Guests have 1.5 GB.'],
+  ['{what} does not resolve', 'a.example', 'a.example does not resolve.'],
+  ['{what} is not recovered yet', 'old', 'old is not recovered yet.'],
+  ['the label {what} is unused', '"a: b"', 'The label "a: b" is unused.'],
+  ['{this machine} may swap: {what}', 'it is on', 'ann may swap.'],
+])('says only the first clause of: %s', (message, what, headline) => {
+  const { verdict } = overviewOf({ ...factsOf(THREE), warnings: [declared(message, what)] })
   expect(verdict).toBe(`${headline} Any one machine may fail.`)
+})
+
+it('capitalizes a first placeholder that is no name', () => {
+  const warnings = [declared('{what} has no backup', 'the network', { startsWithWord: true })]
+  expect(overviewOf({ ...factsOf(THREE), warnings }).verdict).toMatch(/^The network has no backup/)
+})
+
+it('names the observer only where a finding means it, and not in foreign text', () => {
+  const warning = declared('the keys of {this node} are refused: {what}', 'this machine is full')
+  expect(warning.message).toBe('the keys of this node are refused: this machine is full')
+  expect(overviewOf({ ...factsOf(THREE), warnings: [warning] }).findings).toEqual([
+    {
+      ...{ key: 'any', severity: 'warning', fix: 'restart ann' },
+      message: 'The keys of ann are refused: this machine is full.',
+    },
+  ])
+})
+
+it('shows the fault of an earlier release as it is', () => {
+  const message = 'bob: this node does not serve SSH: the port is taken'
+  const warnings = [{ name: 'ssh-port', node: 'bob', message, fix: 'free it' }]
+  expect(overviewOf({ ...factsOf(THREE), warnings })).toMatchObject({
+    verdict: `${message}. Any one machine may fail.`,
+    findings: [{ message: `${message}.` }],
+  })
 })
 
 it('puts lost protection before other warnings', () => {

@@ -22,8 +22,10 @@ export function findingsOf({ sites, clock }: Context): Finding[] {
   const records = new Set(certificates.flatMap(({ leftRecords = [] }) => leftRecords))
   return [
     ...sites.all.flatMap((site) =>
-      troubleOf(site, clock.unixMs()).map((trouble) =>
-        FINDINGS['https-certificate']({ project: site.project, trouble }),
+      troubleOf(site, clock.unixMs()).map(({ expiry, ...values }) =>
+        expiry === undefined
+          ? FINDINGS['https-no-certificate']({ ...values, project: site.project })
+          : FINDINGS['https-certificate']({ ...values, project: site.project, expiry }),
       ),
     ),
     ...certificates

@@ -1,13 +1,23 @@
 import { defineFindings } from '@mycelium/component'
 
+const RENEW = 'correct the cause, then: mycelium https renew {project}'
+
 export const FINDINGS = defineFindings({
-  /** A project's certificate is missing, or was not renewed in time. */
+  'https-no-certificate': {
+    code: 'https-certificate',
+    scope: 'network',
+    severity: 'warning',
+    subject: 'project',
+    message: '{name} has no certificate: {problem}',
+    fix: RENEW,
+  },
+  /** A project's certificate was not renewed in time. */
   'https-certificate': {
     scope: 'network',
     severity: 'warning',
     subject: 'project',
-    message: '{trouble}',
-    fix: 'correct the cause, then: mycelium https renew {project}',
+    message: 'the certificate of {name} {expiry}: {problem}',
+    fix: RENEW,
   },
   /** The name servers of a full node know the domain, but have no address for one of its names. */
   'https-name-unresolved': {

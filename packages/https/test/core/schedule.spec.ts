@@ -29,14 +29,16 @@ it('a failing order is tried four times in its first hour, and then hourly', () 
 })
 
 it('a renewal that fails is reported 30 days before the end', () => {
-  const troubleOn = (day: number): string => troubleOf(siteAt(day * DAY, 1), day * DAY).join()
+  const troubleOn = (day: number) => troubleOf(siteAt(day * DAY, 1), day * DAY)
   expect([59, 60, 89, 90].map(troubleOn)).toEqual([
-    '',
-    'the certificate of a.test expires in 30 days, and was not renewed: no token',
-    'the certificate of a.test expires within two days, and was not renewed: no token',
-    'the certificate of a.test has expired: no token',
+    [],
+    ...[
+      'expires in 30 days, and was not renewed',
+      'expires within two days, and was not renewed',
+      'has expired',
+    ].map((expiry) => [{ name: 'a.test', expiry, problem: 'no token' }]),
   ])
-  expect(troubleOf(siteAt(DAY), 61 * DAY).join()).toContain('no full node checks it')
+  expect(troubleOf(siteAt(DAY), 61 * DAY)[0]?.problem).toContain('no full node checks it')
 })
 
 it("a site is checked at once after the network's CA has changed", () => {

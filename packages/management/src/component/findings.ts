@@ -14,6 +14,7 @@ export const FINDINGS = defineFindings({
     scope: 'network',
     severity: 'warning',
     message: '{message}',
+    headline: 'revision {revision} is {state}',
     fix: '{fix}',
   },
   /** An upgrade needs your action. */
@@ -21,6 +22,7 @@ export const FINDINGS = defineFindings({
     scope: 'network',
     severity: 'warning',
     message: '{message}',
+    headline: 'the upgrade is {state}',
     fix: '{fix}',
   },
 })

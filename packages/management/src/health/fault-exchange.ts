@@ -33,6 +33,7 @@ const text = z
 const fault = z.object({
   ...{ name: text, message: text, fix: text },
   ...{ subject: text.exactOptional(), isCritical: z.boolean().exactOptional() },
+  wording: z.object({ headline: text }).exactOptional(),
 })
 
 export const FAULT_REPORTS = new PeerMessage<readonly Fault[]>({
@@ -190,5 +191,6 @@ function bounded(faults: readonly Fault[]): readonly Fault[] {
     fix: cut(fault.fix),
     ...(fault.subject !== undefined && { subject: cut(fault.subject) }),
     ...(fault.isCritical && { isCritical: true }),
+    ...(fault.wording && { wording: { headline: cut(fault.wording.headline) } }),
   }))
 }

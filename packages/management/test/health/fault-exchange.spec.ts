@@ -44,6 +44,14 @@ it('a fault is shown by both members, logged once, and cleared when it is repair
   expect([a.all, b.all]).toEqual([[], []])
 })
 
+it('a fault keeps its headline on the way to another member', async () => {
+  const { clock, faults, b } = pair()
+  const wording = { headline: 'it has no page' }
+  faults.push({ name: 'page-port', message: 'it has no page: in use', fix: 'free it', wording })
+  await clock.advance(REPORT_LIFE_MS)
+  expect(b.all).toMatchObject([{ wording }])
+})
+
 it('members without faults send nothing', async () => {
   const { clock, ofB } = pair()
   const messages: unknown[] = []

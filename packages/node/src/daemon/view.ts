@@ -4,6 +4,7 @@ import {
   type ComponentStatus,
   type Finding,
   type MemberStatus,
+  type NodeContext,
   type NodeStatus,
   type NodeTypeName,
   NotReadyError,
@@ -155,7 +156,7 @@ export class DaemonView {
     const { state } = bootstrap
     const failing = this.checks().find(({ ok }) => !ok)
     const statuses = components.statuses()
-    const warnings = this.warnings(statuses)
+    const warnings = this.warnings(statuses).map(({ wording: _, ...one }) => one)
     return {
       node,
       ...this.#nameOf(node),
@@ -186,9 +187,13 @@ export class DaemonView {
 
   warnings(
     statuses: readonly ComponentStatus[] = this.#here.components.statuses(),
-  ): NonNullable<NodeStatus['warnings']> {
+  ): ReturnType<NonNullable<NodeContext['warnings']>> {
     return [
-      ...this.#here.faults.all.map((one) => ({ ...one, message: `${one.node}: ${one.message}` })),
+      ...this.#here.faults.all.map((one) => ({
+        ...one,
+        message: `${one.node}: ${one.message}`,
+        wording: one.wording && { headline: `${one.node}: ${one.wording.headline}` },
+      })),
       ...this.#here.components.warnings(statuses),
     ]
   }

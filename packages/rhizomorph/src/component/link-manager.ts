@@ -81,6 +81,7 @@ export class LinksPart implements AsyncDisposable {
         listen: { hosts: hostsIn(deps.listen), port: config.linksPort },
         // An owner who has chosen a port learns at once that it is taken.
         fallbackPorts: config.linksPort === DEFAULT_PORTS.linksPort ? [0] : [],
+        isListening: () => !deps.isSelfRevoked?.(),
         localAddresses: () => this.#sources(this.#linksFrom),
         reachable: () => hostsIn(fabric.addresses),
         relays: (remote) => this.#relaysTo(remote),
@@ -173,7 +174,7 @@ export class LinksPart implements AsyncDisposable {
         ? SHARED_FINDINGS['connection-fails']({ ...values, what: 'its daemon' })
         : SHARED_FINDINGS['optional-connection-fails']({
             ...values,
-            what: 'this node',
+            what: '{this node}',
             subject: node,
           })
     })

@@ -26,7 +26,8 @@ export class LaneFindings implements Disposable {
       ...failing.map((one) =>
         SHARED_FINDINGS['optional-connection-fails']({
           ...one,
-          what: 'the fast data path of volumes on this node',
+          what: 'the fast data path of volumes on {this node}',
+          startsWithWord: true,
           addresses: one.addresses.join(' or '),
           subject: `volumes/${one.node}`,
         }),

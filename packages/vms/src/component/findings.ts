@@ -177,7 +177,7 @@ export const FINDINGS = defineFindings({
     severity: 'advice',
     subject: 'vm',
     message: [
-      'all ports of portRange are taken, so {vm} uses port {port} of this node, which a',
+      'all ports of portRange are taken, so {vm} uses port {port} of {this node}, which a',
       'firewall may block',
     ],
     fix: 'set a wider portRange, and then restart {vm}',
@@ -194,7 +194,7 @@ export const FINDINGS = defineFindings({
   KVM: {
     scope: 'network',
     severity: 'advice',
-    message: 'VMs on this node are emulated, which is much slower: {reason}',
+    message: 'VMs on {this node} are emulated, which is much slower: {reason}',
     fix: '{fix}',
   },
 })

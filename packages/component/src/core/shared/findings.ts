@@ -47,7 +47,7 @@ export const SHARED_FINDINGS = defineFindings({
     severity: 'advice',
     subject: 'setting',
     message: [
-      '{setting} {wanted} is taken, so this node uses port {port}, which a firewall may block',
+      '{setting} {wanted} is taken, so {this node} uses port {port}, which a firewall may block',
     ],
     fix: 'set another {setting}, or end what uses it and restart the node',
   },

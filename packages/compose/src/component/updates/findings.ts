@@ -23,6 +23,7 @@ export const FINDINGS = defineFindings({
     severity: 'warning',
     subject: 'project',
     message: 'the {what}',
+    headline: 'the project {project} was not updated',
     fix: '{fix}',
   },
   /** The former version has failed too. The project's updates stop until it is repaired. */
@@ -31,6 +32,7 @@ export const FINDINGS = defineFindings({
     severity: 'critical',
     subject: 'project',
     message: 'the {what}',
+    headline: 'the update of {project} has failed',
     fix: '{fix}',
   },
 })

@@ -55,6 +55,11 @@ export async function gatherFacts(context: Context, stopped: AbortSignal): Promi
     warnings: (context.warnings?.() ?? []).map((one) => ({
       ...named(one),
       fix: withNodeNames(one.fix, names),
+      wording: one.wording && {
+        headline: withNodeNames(one.wording.headline, names),
+        message: withNodeNames(one.wording.message ?? one.message, names),
+        fix: withNodeNames(one.wording.fix ?? one.fix, names),
+      },
     })),
     survey: context.isSelfRevoked?.() ? 'revoked' : survey,
   }

@@ -90,7 +90,7 @@ export class AddressChanges implements AsyncDisposable {
   get findings(): readonly Finding[] {
     return unaccepted(this.#known).map(({ owner, accepted: before, address }) =>
       FINDINGS['address-changed']({
-        ...{ noun: nounOf(owner), before, address },
+        ...{ noun: nounOf(owner), before, address, startsWithWord: true },
         change: `${owner}/${address}`,
       }),
     )

@@ -44,8 +44,8 @@ export function createSettings(
     },
     findings: ({ isPoll }) => {
       if (isPoll || store.rollout === undefined) return []
-      const { message, fix } = describeRollout(context, store.rollout).rollout
-      return fix === undefined ? [] : [FINDINGS['settings-rollout']({ message, fix })]
+      const { fix, ...values } = describeRollout(context, store.rollout).rollout
+      return fix === undefined ? [] : [FINDINGS['settings-rollout']({ ...values, fix })]
     },
     [Symbol.asyncDispose]: async () => {
       await Promise.all(running)

@@ -58,8 +58,10 @@ export function createUpgrades(
     },
     findings: ({ isPoll }) => {
       if (isPoll || store.cached === undefined) return []
-      const { message, fix } = describeUpgrade(context, store.cached).upgrade
-      return fix === undefined ? [] : [FINDINGS.upgrade({ message, fix })]
+      const { message, fix, state } = describeUpgrade(context, store.cached).upgrade
+      return fix === undefined
+        ? []
+        : [FINDINGS.upgrade({ message, fix, state, startsWithWord: true })]
     },
     [Symbol.asyncDispose]: async () => {
       await Promise.all(running)

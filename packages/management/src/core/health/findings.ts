@@ -57,7 +57,7 @@ export const FINDINGS = defineFindings({
   certificate: {
     scope: 'network',
     severity: 'warning',
-    message: 'the certificate of this node only becomes valid in {span}',
+    message: 'the certificate of {this node} only becomes valid in {span}',
     fix: [
       'if it is not {time}, run sudo timedatectl set-ntp true; otherwise an authority replaces',
       'it once one is reachable, if it is at most 30 days early; beyond that, stop the node,',
@@ -79,7 +79,7 @@ export const FINDINGS = defineFindings({
     scope: 'network',
     severity: 'warning',
     message: [
-      'another machine{younger} has the identity of this node, according to {witness}; it',
+      'another machine{younger} has the identity of {this node}, according to {witness}; it',
       'started later and is excluded',
     ],
     fix: REJOIN_CLONE,
@@ -89,7 +89,7 @@ export const FINDINGS = defineFindings({
     scope: 'network',
     severity: 'warning',
     message: [
-      'another machine{older} has the identity of this node and started first, so this one is',
+      'another machine{older} has the identity of {this node} and started first, so this one is',
       'excluded until it is restarted',
     ],
     fix: REJOIN_CLONE,
@@ -98,7 +98,7 @@ export const FINDINGS = defineFindings({
     code: 'membership',
     scope: 'network',
     severity: 'warning',
-    message: 'the certificate of this node expired more than 30 days ago',
+    message: 'the certificate of {this node} expired more than 30 days ago',
     fix: [
       'run mycelium rejoin --token-file FILE here, with the output of mycelium token create',
       '{options} on a full node',
@@ -109,7 +109,7 @@ export const FINDINGS = defineFindings({
     code: 'membership',
     scope: 'network',
     severity: 'warning',
-    message: 'members refuse the certificate of this node: a compromised node may have signed it',
+    message: 'members refuse the certificate of {this node}: a compromised node may have signed it',
     fix: [
       'run mycelium rejoin --token-file FILE here, with the output of mycelium token create',
       '{options} on a full node',
@@ -123,7 +123,7 @@ export const FINDINGS = defineFindings({
     code: 'membership',
     scope: 'network',
     severity: 'warning',
-    message: 'other members refuse the keys of this node',
+    message: 'other members refuse the keys of {this node}',
     fix: [
       'if it was off during a key rotation, run mycelium rejoin --token-file FILE here, with',
       'the output of mycelium token create {options} on a full node that stayed on',
@@ -133,7 +133,7 @@ export const FINDINGS = defineFindings({
     code: 'membership',
     scope: 'network',
     severity: 'warning',
-    message: 'other members distrust this node, and refuse it',
+    message: 'other members distrust {this node}, and refuse it',
     fix: [
       'on a full node, mycelium trust NODE says why. If it is barred, remove the cause, and run',
       'mycelium propose pardon NODE there',

@@ -70,8 +70,8 @@ function skewOf(
   const { peer, aheadMs } = off[0]
   const more = off.length > 1 ? ` (${off.length} of ${clocks.length} members differ)` : ''
   return 2 * off.length > clocks.length
-    ? { one: 'this machine', difference: differenceOf(-aheadMs), other: peer, more }
-    : { one: peer, difference: differenceOf(aheadMs), other: 'this machine', more }
+    ? { one: '{this machine}', difference: differenceOf(-aheadMs), other: peer, more }
+    : { one: peer, difference: differenceOf(aheadMs), other: '{this machine}', more }
 }
 
 /**
