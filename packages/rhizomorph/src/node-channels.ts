@@ -360,10 +360,9 @@ class IntroducedChannels implements NodeChannels {
     request: IntroductionRequest,
     options: AbortOptions,
   ): Promise<IntroductionAnswer> {
-    const { transport } = this.#deps
     const question = encodeRequest(request)
     if (remote === this.#local) return decodeAnswer(this.#introducer.answer(remote, question))
-    const answer = decodeAnswer(await transport.request(remote, question, options))
+    const answer = decodeAnswer(await this.#deps.transport.request(remote, question, options))
     return { ...answer, hosts: dialableHosts(answer.hosts) }
   }
 

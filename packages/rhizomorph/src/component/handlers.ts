@@ -4,7 +4,6 @@ import type { LINKS_COMMANDS } from './commands.ts'
 import { describeLinks } from './describe.ts'
 import type { LinksPart } from './link-manager.ts'
 import type { MeasuredRates } from './measured-rates.ts'
-import { benchNet } from './net-bench.ts'
 
 /** The timeout for a whole benchmark of all links. */
 const BENCH_MS_MAX = 10 * 60_000
@@ -34,6 +33,7 @@ export function linksHandlers(
       const timeout = AbortSignal.timeout(BENCH_MS_MAX)
       const signal = gone ? AbortSignal.any([gone, timeout]) : timeout
       const deps = { channels, random: context.random }
+      const { benchNet } = await import('./net-bench-client.ts')
       const rows = await benchNet(deps, { node: node as NodeId, seconds, signal })
       for (const row of rows) if (row.kind === 'all') await rates.set(node, row.bytesPerSecond)
       return {
