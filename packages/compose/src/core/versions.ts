@@ -39,10 +39,13 @@ export function withoutCurrent(versions: Versions | undefined): Versions | undef
   return { current: versions.previous, unfinished: 'change' }
 }
 
+/** Returns the version that an update starts from. */
+export const runningVersion = ({ current, updated }: Versions): Version => updated ?? current
+
 /** Like {@link duringChange}. With `replacesFailure`, a revert passes over the running version. */
 export function duringUpdate(versions: Versions, replacesFailure = false): Versions {
   const kept = (replacesFailure && withoutCurrent(versions)) || versions
-  return { ...kept, unfinished: 'change', updated: versions.updated ?? versions.current }
+  return { ...kept, unfinished: 'change', updated: runningVersion(versions) }
 }
 
 /** Returns the versions after an apply or an update has reached `current`. */

@@ -137,8 +137,8 @@ export interface ProjectEngine {
   /** Starts services and their dependencies. */
   start(services: readonly string[], options?: EngineOptions): Promise<void>
   /**
-   * Pulls the registry images again, and replaces the services whose image has changed.
-   * `replacesFailure` acts as in `apply`.
+   * Pulls the registry images again, and replaces the services whose image has changed, and a proxy
+   * that another release has configured differently. `replacesFailure` acts as in `apply`.
    */
   update(
     options?: ProgressOptions & { readonly replacesFailure?: boolean | undefined },

@@ -1,13 +1,15 @@
-/** Updates the registry images of a deployed project. */
+/** Updates the registry images of a deployed project, and the configuration of its proxy. */
 import type { WantedImage } from '../core/guest-model.ts'
 import { UP } from '../core/guest-scripts.ts'
 import { PROXY_IMAGE } from '../core/https/proxy-backends.ts'
+import type { ProjectSource } from '../core/project-source.ts'
 import { serviceChanges, type ServiceStatus } from '../core/service-status.ts'
 import {
   afterChange,
   duringUpdate,
   type ImageIds,
   keptImageIds,
+  runningVersion,
   type Versions,
 } from '../core/versions.ts'
 import { findStale, listServices } from './containers.ts'
@@ -15,12 +17,14 @@ import type { EngineApi } from './engine-api.ts'
 import { findImage, pull, pullUntagged, tagImage } from './images.ts'
 import { type Job, withJob } from './job.ts'
 import { deployedRoster } from './lifecycle.ts'
+import { defineProxy, withNewerProxy } from './newer-proxy.ts'
 import { type Notes, readAppliedModel, readNotes } from './notes.ts'
 import { removeOldImages } from './old-images.ts'
 import { configureRegistries } from './registries.ts'
+import { digestOf } from './rollout.ts'
 import { runCompose } from './run-compose.ts'
 import { replaceStale } from './start-first.ts'
-import { findImageIds, pruneVersions, versionsOf } from './versions.ts'
+import { findImageIds, pruneVersions, saveVersion, versionsOf } from './versions.ts'
 
 /** Prepares the engine to pull, and returns the notes and the images that come from a registry. */
 export async function prepareUpdate(
@@ -60,7 +64,8 @@ export async function wouldUpdate(
   for (const image of images.filter((one) => policy === undefined || one.policy === policy))
     imageIds[image.name] = await pullUntagged(api, image, { logins: notes.logins, onProgress })
   const stale = await findStale(api, notes.definitions, imageIds)
-  return stale.length + unstarted(await listServices(api)).length > 0
+  if (stale.length + unstarted(await listServices(api)).length > 0) return true
+  return (await withNewerProxy(api, versionsToAdvance(notes))) !== undefined
 }
 
 export async function update(
@@ -72,8 +77,12 @@ export async function update(
   for (const image of images) await pull(api, image, { logins: notes.logins, onProgress })
   const before = await listServices(api)
   const outdated = [...(await findStale(api, notes.definitions)), ...unstarted(before)]
-  if (outdated.length === 0 && !versionsToAdvance(notes)?.unfinished) return { changes: [] }
-  await withJob(api, 'writes', (job) => replaceServices(job, onProgress, { replacesFailure }))
+  const versions = versionsToAdvance(notes)
+  const isCurrent = outdated.length === 0 && !versions?.unfinished
+  if (isCurrent && !(await withNewerProxy(api, versions))) return { changes: [] }
+  await withJob(api, 'writes', (job) =>
+    replaceServices(job, onProgress, { replacesFailure, renewsProxy: true }),
+  )
   return { changes: serviceChanges({ before, after: await listServices(api) }) }
 }
 
@@ -99,18 +108,22 @@ interface Replacing {
   /** The tags that move first. */
   readonly moved?: readonly Record<'name' | 'id', string>[]
   readonly replacesFailure?: boolean | undefined
+  /** If true, the proxy also gets the configuration of this release. */
+  readonly renewsProxy?: boolean
 }
 
 async function replaceServices(
   job: Job,
   onProgress: (line: string) => void,
-  { moved = [], replacesFailure }: Replacing,
+  { moved = [], replacesFailure, renewsProxy }: Replacing,
 ): Promise<void> {
   const { api } = job
-  const notes = await readNotes(api)
+  let notes = await readNotes(api)
   const before = versionsToAdvance(notes)
   let versions = before && duringUpdate(before, replacesFailure)
   if (versions) await job.save({ notes: JSON.stringify({ ...notes, versions }) })
+  const renewed = renewsProxy ? await withNewerProxy(api, versions) : undefined
+  if (renewed) notes = await defineProxy(job, renewed, { ...notes, versions })
   for (const image of moved) await tagImage(api, image)
   const reporting = { onProgress, secrets: Object.values(notes.passwords) }
   await replaceStale(job, notes.definitions, reporting, async () => {
@@ -118,12 +131,7 @@ async function replaceServices(
     if (names.length > 0) await runCompose(job, [...UP, '--no-deps', '--', ...names], reporting)
   })
   if (versions) {
-    const { key, imageIds } = versions.updated ?? versions.current
-    versions = afterChange(versions, {
-      key,
-      imageIds: await findImageIds(api, Object.keys(imageIds)),
-    })
-    await job.save({ notes: JSON.stringify({ ...notes, versions }) })
+    versions = await saveUpdate(job, { notes, versions, renewed })
     await pruneVersions(job, versions)
   }
   // Only untagged images go, since a deploy that failed may have brought others.
@@ -131,4 +139,21 @@ async function replaceServices(
   const ids = keptImageIds(versions ?? versionsOf(notes))
   await removeOldImages(api, { last: [...last, ...previous, ...ids] }, onProgress)
   await job.run('flush')
+}
+
+/** Stores the version that an update has reached, and returns the versions after it. */
+async function saveUpdate(
+  job: Job,
+  update: { notes: Notes; versions: Versions; renewed: ProjectSource | undefined },
+): Promise<Versions> {
+  const { notes, versions: during, renewed: source } = update
+  if (source) {
+    const applied = { source, notes: { ...notes, applied: digestOf(source) } }
+    return await saveVersion(job, applied, (version) => afterChange(during, version))
+  }
+  const { key, imageIds: former } = runningVersion(during)
+  const imageIds = await findImageIds(job.api, Object.keys(former))
+  const versions = afterChange(during, { key, imageIds })
+  await job.save({ notes: JSON.stringify({ ...notes, versions }) })
+  return versions
 }

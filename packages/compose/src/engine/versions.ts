@@ -47,7 +47,15 @@ export async function currentSource(
   notes: Notes,
 ): Promise<ProjectSource | undefined> {
   const { current } = versionsOf(notes) ?? {}
-  const text = current && (await readOwn(api, fileOf(current)))
+  return current && (await findSource(api, current))
+}
+
+/** Returns the source of a version, unless its record was removed from the guest. */
+export async function findSource(
+  api: EngineApi,
+  version: Version,
+): Promise<ProjectSource | undefined> {
+  const text = await readOwn(api, fileOf(version))
   return text === undefined ? undefined : (parseAnswer(text) as StoredVersion).source
 }
 

@@ -9,7 +9,7 @@ import { SPLICED_PORTS } from '@mycelium/interface'
 import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { PROXY_SERVICE } from '../../src/core/https/proxy-backends.ts'
-import { ADMIN_PORT } from '../../src/core/https/proxy-scripts.ts'
+import { ADMIN_PORT, CONFIG_VARIABLE } from '../../src/core/https/proxy-scripts.ts'
 import { withProxy } from '../../src/core/https/proxy-service.ts'
 import { createProjectEngine, type ProjectEngine, type ProjectSource } from '../../src/index.ts'
 import { type NativeEngine, nativeEngineLack, startNativeEngine } from '../../src/testing.ts'
@@ -103,9 +103,36 @@ describe.skipIf(lack)(`the proxy of a project${lack}`, { timeout: 300_000 }, () 
     await native.stop()
   })
 
+  it('gets the present configuration from an update, which starts no stopped service', async () => {
+    const source = shop(serving('one'))
+    // An older release has stored the site with the version too.
+    const addSite = `s|^{"source":{|&"https":${JSON.stringify(source.https)},|`
+    await native.run('sh', '-c', 'sed -i "$0" /srv/mycelium/version-*', addSite)
+    const printing = { service: PROXY_SERVICE, command: ['sh', '-c', `echo "$${CONFIG_VARIABLE}"`] }
+    const config = async () => (await execute(engine, printing)).stdout
+    await engine.stop(['api'])
+    expect(await engine.wouldUpdate()).toBe(true)
+    expect((await engine.update()).changes).toEqual(['service mycelium-https: replaced'])
+    expect(await config()).toContain('tune.bufsize')
+    expect(await engine.wouldUpdate()).toBe(false)
+    expect((await engine.preview(source)).changes).toEqual(['service api: started'])
+    await engine.revert()
+    expect(await config()).toMatch(/^global(?!.*tune\.)/s)
+  })
+
+  it('stays stopped in an update that gives it the present configuration', async () => {
+    await engine.stop([PROXY_SERVICE])
+    expect((await engine.update()).changes).toEqual(['service mycelium-https: replaced'])
+    expect(await engine.services()).toContainEqual(
+      expect.objectContaining({ name: PROXY_SERVICE, state: 'created', isStopped: true }),
+    )
+    await engine.revert()
+  })
+
   it('gets the present configuration from a deploy of the same project', async () => {
     const { changes } = await engine.apply(shop(serving('one')), { open })
     expect(changes).toEqual(['service mycelium-https: replaced'])
+    expect(await engine.wouldUpdate()).toBe(false)
   })
 
   it('serves a certificate only for its own key, which only root reads', async () => {
