@@ -5,6 +5,7 @@
  * - WAIT: clients wait no longer than the sickness justifies.
  * - DROPS and MOVES: it costs exactly the expected number of standbys and takeovers.
  * - EARLY: a standby that was dropped does not return before its time.
+ * - RETURN: a machine that is back after a power failure becomes a standby in spite of overload.
  *
  * The others mix sicknesses with all other faults. All check the invariants of `takeover/judge.ts`,
  * and that the guest is protected again in the end.

@@ -1,7 +1,9 @@
 /** Hung disks and stalled processes, each with what it may cost. The times are the real ones. */
+import assert from 'node:assert/strict'
 import { PROBATION_MS } from '../../src/core/stalls.ts'
 import { after } from './events.ts'
 import type { Machine } from './machine.ts'
+import { isProtected } from './run.ts'
 import type { Scenario } from './scenario.ts'
 
 /** A protected guest at the moment at which a sickness begins. */
@@ -27,6 +29,8 @@ export interface Cost {
 
 const DROP_MS = 6_500
 const HANDOVER_MS = 12_000
+/** A host opens a channel only while its lease is in time, which is rare if it is overloaded. */
+const RETURN_MS = 60_000
 const NOTHING = { drops: 0, takeovers: 0 }
 
 /** Returns true if output needs this one standby. */
@@ -149,6 +153,16 @@ export const SICKNESSES: Readonly<Record<string, (patient: Patient) => Cost>> = 
     patient.active.endProcess(true)
     patient.advance(patient.ms)
     return costOfTakeover(patient, 8_000)
+  },
+  'a standby returns from a power failure, and all machines are overloaded': (patient) => {
+    const { scenario, all, standby, advance } = patient
+    standby.powerOff()
+    advance(5_000)
+    standby.isOn = true
+    for (const machine of all) overload({ ...patient, ms: RETURN_MS }, machine, 2_000)
+    advance(RETURN_MS)
+    assert.ok(isProtected(scenario), 'RETURN: the machine is no standby while the overload lasts')
+    return { drops: 1, takeovers: 0 }
   },
   'the new active host is stopped too, and its standbys have stalled': (patient) => {
     const { all, advance } = patient
