@@ -127,6 +127,46 @@ describe('a standby', () => {
   })
 })
 
+describe('a standby that joins with a slow disk', () => {
+  /** Adds the standby `c`. Resolves when the flush that ends its first copy waits. */
+  async function joinSlowly(world: RoleWorld, active: RoleNode, peers: readonly string[]) {
+    const { machine } = await world.standby('c')
+    const [reached, flushed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+    onTestFinished(() => flushed.resolve())
+    machine.onFlush = () => {
+      if (active.told('backup').at(-1)?.phase !== 'joining') return undefined
+      reached.resolve()
+      return flushed.promise
+    }
+    active.host.setPeers(peers as readonly NodeId[])
+    await reached.promise
+    return flushed.resolve
+  }
+
+  it('holds no output of an unprotected guest until its first copy is durable', async () => {
+    const world = await diskWorld()
+    const active = await world.active('a')
+    const endFlush = await joinSlowly(world, active, ['c'])
+    await active.shows(50)
+    expect(active.told('backup').at(-1)?.phase).toBe('joining')
+    endFlush()
+    await active.protectedBy('c')
+  })
+
+  it('holds the output of a protected guest until then', async () => {
+    const world = await diskWorld()
+    const { active } = await world.pair()
+    const endFlush = await joinSlowly(world, active, ['b', 'c'])
+    const { count } = active.machine
+    await expect.poll(() => active.machine.count, { timeout: 30_000 }).toBeGreaterThan(count + 5)
+    expect(world.lastShown).toBeLessThanOrEqual(count)
+    endFlush()
+    await active.protectedBy('b', 'c')
+    await active.shows(50)
+    world.checkOutput()
+  })
+})
+
 describe('an active host whose disk hangs', () => {
   it('hands over, although its QEMU cannot exit', async () => {
     const world = await diskWorld()
