@@ -7,7 +7,7 @@ import { NO_PASST, NOT_CONTAINED, runContained } from '../support/contained-kit.
 const NOT_TRIED = ONLY_LONG || NOT_CONTAINED || NO_PASST
 
 it.skipIf(NOT_TRIED)(
-  `a serial device loses and repeats no line in a move and a takeover${NOT_TRIED}`,
+  `a serial device loses and repeats no line, and resumes soon after its gateway fails${NOT_TRIED}`,
   { timeout: 1_800_000 },
   async ({ signal }) => {
     await prepareComposeGuest({ signal })

@@ -2,7 +2,8 @@
  * usage: serial-device.ts BUNDLE FOLDER, as the first process of a PID and a network namespace
  *
  * A pseudo-terminal of the first machine sends numbered lines, and a container that is not root
- * returns them. Its guest moves to the second machine, which then loses power.
+ * returns them. Its guest moves to the first machine and back. The second machine then loses power,
+ * while it is both the guest's host and the gateway through which the device is connected.
  */
 import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -15,6 +16,8 @@ const [bundle = '', folder = ''] = process.argv.slice(2)
 process.argv[1] = bundle
 const SLACK = 10
 const LINE_MS = 100
+/** A relay that does not notice the loss of its gateway waits this long before it reconnects. */
+const SILENCE_MS_MAX = 40_000
 
 const note = (line: string): void => console.log(`${Math.round(process.uptime())} s: ${line}`)
 const device = await openPseudoTerminal()
@@ -29,10 +32,11 @@ async function mycelium(at: DrillNode, ...words: string[]): Promise<string> {
   return said
 }
 
-const untilReceived = (text: string): Promise<unknown> =>
+const untilReceived = (text: string, timeoutMs?: number): Promise<number> =>
   lan.formation.wait(
     async () => (device.received().includes(text) ? undefined : device.received().slice(-100)),
     `the device to receive ${text.trim()}`,
+    timeoutMs && timeoutMs / SLACK,
   )
 
 const { archivePath, tag } = await prepareContainerArchive('busybox')
@@ -46,8 +50,11 @@ mkdirSync(join(folder, 'hub'))
 writeFileSync(join(folder, 'hub/compose.yaml'), JSON.stringify({ services: { hub } }))
 const options = ['--archive', archivePath, '--memory', '512', '--cpus', '1', '--survive', 'memory']
 // A guest boots faster without a standby.
-await mycelium(other, 'deploy', join(folder, 'hub'), '--yes', ...options, '--standbys', '0')
+const alone = ['--standbys', '0', '--prefer', other.id]
+await mycelium(other, 'deploy', join(folder, 'hub'), '--yes', ...options, ...alone)
 await untilReceived('ready\n')
+const { traffic } = await owner.command('vm.show', { name: 'hub' })
+assert.equal(traffic, undefined, "the device's machine is a gateway already, and needs no other")
 await other.command('vm.protect', { name: 'hub', backups: 1 })
 await lan.waitProtected('hub')
 assert.match(await mycelium(other, 'ps'), /It has the serial device \/dev\/pts/)
@@ -75,6 +82,8 @@ do {
   await goesOn('a move')
 } while ((await lan.waitProtected('hub')).runner !== other)
 await other.pullPlug()
+const pauseMs = await untilReceived(`line ${count + 1}\n`, SILENCE_MS_MAX)
+note(`the device has paused for ${pauseMs} ms`)
 await goesOn('a takeover')
 
 clearInterval(sending)
