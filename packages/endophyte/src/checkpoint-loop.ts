@@ -337,8 +337,7 @@ export class CheckpointLoop {
   /** References are found in whole pages, so a packed message is compressed after that. */
   #compress(primary: RamPrimary, compression: Compression | undefined): void {
     if (compression === undefined) return
-    const isWanted =
-      compression !== 'none' || this.#pacing.isCompressible(primary)
+    const isWanted = compression !== 'none' || this.#pacing.isCompressible(primary)
     primary.setCompression(this.#disk?.compress(isWanted) ? 'none' : compression)
   }
 

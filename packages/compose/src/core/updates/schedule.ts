@@ -1,6 +1,6 @@
 /** Decides when projects are checked for newer versions, and when they are updated. */
 import type { UnixMs } from '@mycelium/interface'
-import { DAYS, type UPDATED_PARTS } from '../../constants.ts'
+import type { DAYS, UPDATED_PARTS } from '../../constants.ts'
 import { type Payer, SHARE_LIMITS, shortageOf } from '../fair-share.ts'
 
 const HOUR_MS = 3_600_000
