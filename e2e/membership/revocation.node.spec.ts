@@ -17,6 +17,7 @@ import { BUNDLE } from '../../packages/node/test/bundle.ts'
 import { must, mycelium, Place } from '../../packages/node/test/commands-kit.ts'
 import { PEER_DECLARATIONS } from '../../packages/node/test/peer-declarations.ts'
 import { PATIENCE, TEST_MS_MAX } from '../../packages/node/test/volumes-kit.ts'
+import type { NodeLinks } from '../../packages/rhizomorph/src/component/index.ts'
 
 vi.setConfig({ testTimeout: TEST_MS_MAX })
 
@@ -100,6 +101,27 @@ async function reachedWithKeyOf(dataDir: string, { status }: Daemon, isMember: b
     return code === 'answered' || code === 'ERR_TRANSPORT_REFUSED' ? spec.name : []
   })
   return (await Promise.all(outcomes)).flat()
+}
+
+/** Starts a daemon, and returns what it gives a component. */
+async function startProbed(
+  { place, daemons }: { readonly place: Place; readonly daemons: AsyncDisposableStack },
+  name: string,
+  host = '127.0.0.1',
+): Promise<NodeContext & NodeLinks> {
+  const made = Promise.withResolvers<NodeContext & NodeLinks>()
+  const probe: Component = {
+    ...{ name: 'probe', needs: ['links'], starts: 'always' },
+    load: async () => (context) => (made.resolve(context as never), { handlers: {} }),
+  }
+  const paths = pathsOf({ dataDir: place.path(name) })
+  const values = { ...SETTINGS, nodeName: name, listen: [`/ip4/${host}/tcp/0`] }
+  const loaded = await configOf(paths, [{ name: 'test', values }])
+  const effective = { ...loaded, composition: new Composition([...COMPONENTS, probe]) }
+  const logger = createLogger({ level: 'error', form: 'json', write: () => {}, unixMs: Date.now })
+  daemons.use(await startDaemon({ logger }, { paths, effective, version: '0.0.0' }))
+  await must('status', '--wait', '--data-dir', place.path(name))
+  return await made.promise
 }
 
 it('a revoked full node has no secret unnamed, no port and no request left', async () => {
@@ -198,21 +220,8 @@ it('a node whose certificate is revoked has no port until it rejoins', async () 
   await using place = new Place()
   const run = (line: string, node = 'ann') =>
     must(...line.split(' '), '--data-dir', place.path(node))
-  const start = async (name: string, host: string) => {
-    const made = Promise.withResolvers<NodeContext>()
-    const probe: Component = {
-      ...{ name: 'probe', starts: 'always' },
-      load: async () => (context) => (made.resolve(context as never), { handlers: {} }),
-    }
-    const paths = pathsOf({ dataDir: place.path(name) })
-    const values = { ...SETTINGS, listen: [`/ip4/${host}/tcp/0`] }
-    const loaded = await configOf(paths, [{ name: 'test', values }])
-    const effective = { ...loaded, composition: new Composition([...COMPONENTS, probe]) }
-    const logger = createLogger({ level: 'error', form: 'json', write: () => {}, unixMs: Date.now })
-    daemons.use(await startDaemon({ logger }, { paths, effective, version: '0.0.0' }))
-    await run('status --wait', name)
-    return (await made.promise).membership
-  }
+  const start = async (name: string, host: string) =>
+    (await startProbed({ place, daemons }, name, host)).membership
   const token = async () => place.put('token', await run('token create --type light'))
   await using daemons = new AsyncDisposableStack()
   await run('init --name garden')
@@ -226,4 +235,48 @@ it('a node whose certificate is revoked has no port until it rejoins', async () 
   await run(`rejoin --token-file ${await token()}`, 'bob')
   await eventually(() => expect(portsOfBob()).toHaveLength(2))
   await run('status --wait', 'bob')
+})
+
+it('a light node that a compromised one has admitted has no links until it rejoins', async () => {
+  await using place = new Place()
+  await using daemons = new AsyncDisposableStack()
+  const run = (line: string, node = 'ann') =>
+    must(...line.split(' '), '--data-dir', place.path(node))
+  const token = async (issuer: string, type: string) =>
+    `--token-file ${place.put('token', await run(`token create --type ${type}`, issuer))}`
+  const admit = async (issuer: string, name: string, type: string) => {
+    await run(`join ${await token(issuer, type)}`, name)
+    return await startProbed({ place, daemons }, name)
+  }
+  await run('init --name garden')
+  const ann = await startProbed({ place, daemons }, 'ann')
+  await admit('ann', 'bob', 'full')
+  const [cat, lea] = [await admit('bob', 'cat', 'full'), await admit('bob', 'lea', 'light')]
+  const open = async ({ channels, membership }: typeof ann) => {
+    channels
+      .accept('probe')
+      [Symbol.asyncIterator]()
+      .next()
+      .catch(() => {})
+    return await vi.waitFor(() => ann.channels.open(membership.node, 'probe'), PATIENCE)
+  }
+  const [toCat, toLea] = [await open(cat), await open(lea)]
+  // Host processes link only with these nodes.
+  const authorized = () => ann.links.standings.map(({ node }) => node)
+  await eventually(async () => expect(await run('nodes')).toMatch(/^bob .*^lea /ms))
+
+  const revoked = await run('revoke bob --reason compromised')
+  expect(toLea.state).toBe('closed')
+  expect(authorized()).not.toContain(lea.membership.node)
+  expect(toCat.state).not.toBe('closed')
+  expect(authorized()).toContain(cat.membership.node)
+  expect(revoked.match(/^\w+ is locked out/gm)).toEqual(['lea is locked out'])
+  expect(await run('nodes')).toMatch(/^lea .* locked out/m)
+  expect((await mycelium('overview', '--data-dir', place.path('ann'))).stdout).toMatch(
+    /lea is locked out, because .*\n.* rejoin.* revoke lea --reason compromised/,
+  )
+
+  await run(`rejoin ${await token('ann', 'light')}`, 'lea')
+  await eventually(() => expect(authorized()).toContain(lea.membership.node))
+  expect(await run('nodes')).not.toContain('locked out')
 })

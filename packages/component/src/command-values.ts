@@ -75,6 +75,8 @@ export const member = z.lazy(() =>
     drain: z.string().optional(),
     /** True if the member's connection is still open, but it has not answered a check. */
     isSilent: z.boolean().optional(),
+    /** True if the member is away, and a compromised node has signed its last known certificate. */
+    isLockedOut: z.boolean().optional(),
     rttMs: z.number().optional(),
     /** How far the member's clock is ahead of this node's, if known. */
     clockAheadMs: z.number().optional(),

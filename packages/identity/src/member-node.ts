@@ -6,8 +6,7 @@ import { Admission } from './admission.ts'
 import { Authority } from './authority.ts'
 import { announceLeave, askForCertificate } from './authority-requests.ts'
 import { gatherSignatures } from './co-signing.ts'
-import { createConnectionEncrypter } from './connection-encrypter.ts'
-import type { EncrypterComponents } from './connection-encrypter.ts'
+import { createConnectionEncrypter, type EncrypterComponents } from './connection-encrypter.ts'
 import { COMPATIBILITY_VERSION, KEY_BYTES } from './constants.ts'
 import { signedBytes } from './core/envelope.ts'
 import { nodeIdOf, publicKeyOf } from './core/ids.ts'
@@ -128,9 +127,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
       sessions: this.#sessions,
       versions: this.#versions,
       approve: init.approve ?? (() => true),
-      emit: (type, detail) => {
-        this.emit(type, detail)
-      },
+      emit: (type, detail) => this.emit(type, detail),
       peers: () => this.#peersForJoiner(),
       spread: (envelopes, from) => {
         this.#service?.enforce(true)
@@ -213,6 +210,11 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
     const now = unixSecondsOf(this.#deps.clock)
     const network = networkStatusOf(member, this.#authority.isAuthority, now)
     return { node: this.node, network, members }
+  }
+
+  isLockedOut(node: NodeId): boolean {
+    const { state } = this
+    return !!state && this.#sessions.isLockedOut(node, state, unixSecondsOf(this.#deps.clock))
   }
 
   peers(): readonly PeerAddresses[] {

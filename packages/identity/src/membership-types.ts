@@ -208,6 +208,12 @@ export interface Membership extends TypedEvents<MembershipEvents>, AsyncDisposab
    */
   nodePrivateKey(): Uint8Array
   status(): MembershipStatus
+  /**
+   * Returns true if a node must join again, because a compromised node has signed the certificate
+   * that it last presented here. That never holds for a revoked node, for one that can sign its own
+   * certificate, or for one that has not connected since this membership was opened.
+   */
+  isLockedOut?(node: NodeId): boolean
   /** Returns the stored addresses of members, as received when this node joined. */
   peers(): readonly PeerAddresses[]
 

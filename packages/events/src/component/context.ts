@@ -10,8 +10,8 @@ export type Context = NodeContext & PrimaryState
 export function machinesOf(members: readonly MemberStatus[]): MachineFacts[] {
   return members
     .filter(({ nodeType, isAuthority }) => isAuthority || (nodeType ?? 'hypha') !== 'hypha')
-    .map(({ node, name = node, state, isSilent, drain }) => ({
-      ...{ node, name, drain },
+    .map(({ node, name = node, state, isSilent, isLockedOut, drain }) => ({
+      ...{ node, name, isLockedOut, drain },
       isReachable: state !== 'away' && !isSilent,
       hasExpiredCertificate: state === 'degraded',
     }))

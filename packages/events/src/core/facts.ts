@@ -9,6 +9,8 @@ export interface MachineFacts {
   /** How far its drain has come, such as `rebooting`, if it is out of service. */
   readonly drain?: string | undefined
   readonly hasExpiredCertificate?: boolean | undefined
+  /** True if it is unreachable, and a compromised node has signed its certificate. */
+  readonly isLockedOut?: boolean | undefined
   /** Whether it can use the witness. Only the two machines of a pair with a witness have this. */
   readonly witnessLink?: 'up' | 'down' | 'unknown' | undefined
 }

@@ -70,6 +70,18 @@ export const VERDICT_FINDINGS = defineFindings({
     message: '{name} is unreachable',
     fix: 'check its power and LAN',
   },
+  /** See docs/how-to/stolen-machine.md#at-once. */
+  'locked-out': {
+    code: 'unreachable',
+    scope: 'network',
+    severity: 'warning',
+    subject: 'node',
+    message: '{name} is locked out, because a compromised node has signed its certificate',
+    fix: [
+      'if it is yours, let it rejoin: mycelium status on it says how. Otherwise, run',
+      'mycelium revoke {name} --reason compromised',
+    ],
+  },
   off: {
     code: 'unreachable',
     scope: 'network',
@@ -221,8 +233,8 @@ export function findingsOf(facts: NetworkFacts): HeadedFinding[] {
   ]
   const isNeeded = facts.survey === NO_MAJORITY || surveyed.some(({ key }) => key.endsWith('#down'))
   const death = VERDICT_FINDINGS[isNeeded ? 'needed' : 'unreachable']
-  const deathFinding = ({ name, node }: MachineFacts): HeadedFinding =>
-    inVerdict(death({ name, node }))
+  const deathFinding = ({ name, node, isLockedOut }: MachineFacts): HeadedFinding =>
+    inVerdict((isLockedOut ? VERDICT_FINDINGS['locked-out'] : death)({ name, node }))
   const isLast = ({ key }: VerdictFinding): boolean => LAST.includes(key.replace(/\/.*/, ''))
   const last = all.filter(isLast).sort((one, other) => one.key.localeCompare(other.key))
   const ordered = [...all.filter((one) => !isLast(one)), ...last]

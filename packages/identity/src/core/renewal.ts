@@ -33,7 +33,8 @@ export function canCertifyItselfInstead(
   return !signers.some((key) => areEqual(key, member.own.subject))
 }
 
-function signsAlone({ own, state }: Member): boolean {
+/** Returns true if a member can issue its own certificate. */
+export function signsAlone({ own, state }: Member): boolean {
   return (
     state.genesis.quorum.authorityThreshold === 1 &&
     state.authorities.some((key) => areEqual(key, own.subject))

@@ -231,6 +231,7 @@ export class DaemonView {
       const isConnected = isSelf || peer !== undefined || onDemand.has(node)
       const isWell = isDegraded !== true
       const state = !isConnected ? 'away' : isWell ? 'connected' : 'degraded'
+      const isLockedOut = !isConnected && parts.membership.isLockedOut?.(node)
       const clockAheadMs = clocks.get(node)
       const { points, rank } = components.trust.standingOf(node)
       const promotion = seen?.nodeType === 'rhizomorph' && promotions?.get(node)
@@ -246,6 +247,7 @@ export class DaemonView {
         state,
         ...(gossip && { gossip }),
         ...answerOf(peer),
+        ...(isLockedOut && { isLockedOut }),
         ...(clockAheadMs !== undefined && { clockAheadMs }),
         ...(points !== undefined && { trust: points }),
         ...(rank === 'barred' && { isBarred: true }),
@@ -255,7 +257,9 @@ export class DaemonView {
         get addresses() {
           return isSelf ? [...fabric.addresses] : [...addresses]
         },
-        message: connectionInWords(state, peer, isSelf) + clockNoteOf(clockAheadMs),
+        message: isLockedOut
+          ? 'locked out'
+          : connectionInWords(state, peer, isSelf) + clockNoteOf(clockAheadMs),
       }
     })
   }

@@ -10,17 +10,17 @@ import type { LinkTrust } from '../node-types.ts'
 
 /**
  * Decides which nodes may have links. A member that has authenticated to this node is authorized
- * until its certificate expires or it is revoked, even while it is disconnected.
+ * until its certificate expires, or it is revoked or locked out, even while it is disconnected.
  */
 export class LinkAuthorization implements LinkTrust {
   readonly #clock: Clock
-  readonly #membership: Pick<Membership, 'node' | 'state' | 'status'>
+  readonly #membership: Pick<Membership, 'node' | 'state' | 'status' | 'isLockedOut'>
   /** When each node's most recently presented certificate expires. */
   readonly #until = new Map<NodeId, UnixSeconds>()
 
   constructor(
     { clock }: { readonly clock: Clock },
-    membership: Pick<Membership, 'node' | 'state' | 'status' | 'addEventListener'>,
+    membership: Pick<Membership, 'node' | 'state' | 'status' | 'isLockedOut' | 'addEventListener'>,
   ) {
     this.#clock = clock
     this.#membership = membership
@@ -47,6 +47,7 @@ export class LinkAuthorization implements LinkTrust {
 
   mayLink(node: NodeId): boolean {
     if (this.#membership.state?.isNodeRevoked(publicKeyOf(node)) !== false) return false
+    if (this.#membership.isLockedOut?.(node)) return false
     if (node === this.#membership.node || this.#isValid(node)) return true
     this.#refresh() // it may have a new certificate
     return this.#isValid(node)

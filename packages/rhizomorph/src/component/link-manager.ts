@@ -93,6 +93,10 @@ export class LinksPart implements AsyncDisposable {
     this.#bench = new NetBenchServer({ ...deps, channels: this.channels }, this.portRange)
     membership.addEventListener('member:revoked', ({ detail: { node } }) => {
       if (node !== undefined) this.channels.drop(node, new Error('it was revoked'))
+      for (const { remote } of this.channels.channels) {
+        if (membership.isLockedOut?.(remote))
+          this.channels.drop(remote, new Error('it is locked out'))
+      }
     })
   }
 

@@ -129,15 +129,27 @@ export async function revoke(
   if (!asks) await acceptLosses((await planned) ?? [], { yes: true }, context)
   // An unknown node is not an error: this node may never have met it.
   const wasKnown = member !== undefined
-  context.result('mycelium.revoke/1', { ...input, wasKnown, ...losses }, () => [
+  const lockedOut = options.reason === 'compromised' ? await findLockedOut(options, context) : []
+  const result = { ...input, wasKnown, ...losses, ...(lockedOut.length > 0 && { lockedOut }) }
+  context.result('mycelium.revoke/1', result, () => [
     wasKnown
       ? `${node} is no longer a member`
       : `${node} is revoked, but this node did not know that member: check the id`,
+    ...lockedOut.map(
+      (one) =>
+        `${one} is locked out, because a compromised node has signed its certificate. ` +
+        'Let it rejoin if it is yours, and otherwise revoke it as compromised too.',
+    ),
     ...renderLosses(losses, context),
     ...renderSecrets(losses.secrets ?? []).map((line) => context.typed(line)),
     ...(options.reason === 'compromised' ? [UNSEALED_VALUES] : []),
   ])
   return EXIT_OK
+}
+
+async function findLockedOut(options: NodeOptions, context: CommandContext): Promise<string[]> {
+  const { members } = await runCommand('nodes', {}, options, context)
+  return members.filter(({ isLockedOut }) => isLockedOut).map(({ node }) => node)
 }
 
 export async function rejoin(
