@@ -104,11 +104,11 @@ async function reachedWithKeyOf(dataDir: string, { status }: Daemon, isMember: b
 }
 
 /** Starts a daemon, and returns what it gives a component. */
-async function startProbed(
+async function launchProbed(
   { place, daemons }: { readonly place: Place; readonly daemons: AsyncDisposableStack },
   name: string,
   host = '127.0.0.1',
-): Promise<NodeContext & NodeLinks> {
+) {
   const made = Promise.withResolvers<NodeContext & NodeLinks>()
   const probe: Component = {
     ...{ name: 'probe', needs: ['links'], starts: 'always' },
@@ -119,9 +119,16 @@ async function startProbed(
   const loaded = await configOf(paths, [{ name: 'test', values }])
   const effective = { ...loaded, composition: new Composition([...COMPONENTS, probe]) }
   const logger = createLogger({ level: 'error', form: 'json', write: () => {}, unixMs: Date.now })
-  daemons.use(await startDaemon({ logger }, { paths, effective, version: '0.0.0' }))
+  const daemon = daemons.use(await startDaemon({ logger }, { paths, effective, version: '0.0.0' }))
+  return { daemon, context: made.promise }
+}
+
+/** Also waits until that daemon is ready. */
+async function startProbed(...args: Parameters<typeof launchProbed>) {
+  const [{ place }, name] = args
+  const { context } = await launchProbed(...args)
   await must('status', '--wait', '--data-dir', place.path(name))
-  return await made.promise
+  return await context
 }
 
 it('a revoked full node has no secret unnamed, no port and no request left', async () => {
@@ -220,20 +227,30 @@ it('a node whose certificate is revoked has no port until it rejoins', async () 
   await using place = new Place()
   const run = (line: string, node = 'ann') =>
     must(...line.split(' '), '--data-dir', place.path(node))
-  const start = async (name: string, host: string) =>
-    (await startProbed({ place, daemons }, name, host)).membership
+  const start = (name: string, host: string) => launchProbed({ place, daemons }, name, host)
   const token = async () => place.put('token', await run('token create --type light'))
   await using daemons = new AsyncDisposableStack()
   await run('init --name garden')
   const ann = await start('ann', '127.0.0.1')
+  await run('status --wait')
   await run(`join --token-file ${await token()}`, 'bob')
-  const { serial } = (await start('bob', '127.0.0.2')).status().network!.certificate
+  let bob = await start('bob', '127.0.0.2')
+  const restartBob = async (): Promise<void> => {
+    await bob.daemon[Symbol.asyncDispose]()
+    bob = await start('bob', '127.0.0.2')
+  }
+  await run('status --wait', 'bob')
+  const { serial } = (await bob.context).membership.status().network!.certificate
   expect(portsOfBob()).toHaveLength(2)
 
-  await ann.revoke({ serial }, 'removed')
+  await (await ann.context).membership.revoke({ serial }, 'removed')
+  await eventually(() => expect(portsOfBob()).toEqual([]))
+  await restartBob()
   await eventually(() => expect(portsOfBob()).toEqual([]))
   await run(`rejoin --token-file ${await token()}`, 'bob')
   await eventually(() => expect(portsOfBob()).toHaveLength(2))
+  await run('status --wait', 'bob')
+  await restartBob()
   await run('status --wait', 'bob')
 })
 

@@ -24,6 +24,8 @@ it('a machine of a pair learns of its revocation, and advises no restore', async
   }
   await expectRevoked()
   await bob.stop()
+  // Nobody is left to tell it again.
+  await ann.stop()
   await place.start('bob', { vms: false })
   await expectRevoked()
 })

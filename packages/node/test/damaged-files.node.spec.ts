@@ -49,6 +49,7 @@ afterAll(() => place[Symbol.asyncDispose]())
 it('a node starts despite damaged optional files, and its audit log names them', async () => {
   const named = ['identity/peers', 'identity/tokens', 'former-node.key'].map(empty)
   for (const name of ['peers.cbor', 'bootstrap.json', 'identity/lock', 'audit/lock']) empty(name)
+  place.put('node/revocation', 'no signed fact')
   await expectState()
   const audit = await must('audit', 'show', ...at())
   for (const path of named) expect(audit.split(`${path} is damaged`)).toHaveLength(2)

@@ -253,6 +253,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
         fix: 'mycelium up --create to create one, or mycelium join CODE',
       })
     }
+    this.#ends.use(await watchRevocation(parts, this.#revocation, logger))
     const codes = this.#ends.use(new JoinCodes({ clock, logger, parts, listen: config.listen }))
     const fabric = this.#ends.use(createNodeFabric({ clock, logger, membership, codes }, config))
     const history = new EventFeed(logger, membership.node)
@@ -422,7 +423,6 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       // A leaving node is waiting for the response. The membership disconnects it afterwards.
       if (node !== membership.node && reason !== 'left') fabric.drop(node, 'revoked')
     })
-    watchRevocation(membership, this.#revocation)
     membership.addEventListener('member:refused', ({ detail: { reason } }) => {
       this.refusals.set(reason, (this.refusals.get(reason) ?? 0) + 1)
     })

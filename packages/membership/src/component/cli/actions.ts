@@ -147,8 +147,9 @@ export async function revoke(
   return EXIT_OK
 }
 
+/** The revocation is done by now, so a failure must not fail it. The verdict names them too. */
 async function findLockedOut(options: NodeOptions, context: CommandContext): Promise<string[]> {
-  const { members } = await runCommand('nodes', {}, options, context)
+  const { members = [] } = (await runCommand('nodes', {}, options, context).catch(() => {})) ?? {}
   return members.filter(({ isLockedOut }) => isLockedOut).map(({ node }) => node)
 }
 
