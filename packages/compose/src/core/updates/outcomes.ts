@@ -99,9 +99,9 @@ function wordsOf(
 ): Pick<LastChange, 'message' | 'fix'> {
   const { candidate, baseline } = change
   const isBrief = outcome !== 'not-started' && outcome !== 'refused'
-  const causes = change.causes.map((one) => (isBrief ? one.slice(0, CAUSE_CHARS_MAX) : one))
+  const causes = change.causes.map((one) => (isBrief ? briefSentenceOf(one) : `${one}.`))
   const subject = `The update of ${name} to ${candidate.label}`
-  const failed = `${subject} has failed: ${causes[0]}.`
+  const failed = `${subject} has failed: ${causes[0]}`
   const look = `see mycelium data deploy-log ${name}. That version is not tried again by itself`
   switch (outcome) {
     case 'updated':
@@ -111,7 +111,7 @@ function wordsOf(
     case 'not-started':
     case 'refused':
       return {
-        message: `${subject} has not started, so it keeps its former version: ${causes[0]}.`,
+        message: `${subject} has not started, so it keeps its former version: ${causes[0]}`,
         fix:
           outcome === 'refused'
             ? 'make the change yourself'
@@ -126,20 +126,27 @@ function wordsOf(
       }
     case 'stuck': {
       if (change.undoneBy === 'roll-back') {
-        const message = `${failed} ${rollbackSentences(change)} It still fails: ${causes.at(-1)}.`
+        const message = `${failed} ${rollbackSentences(change)} It still fails: ${causes.at(-1)}`
         return { message, fix: `see mycelium logs ${name}` }
       }
       const { name: snapshot = '', time = 0 } = baseline?.snapshot ?? {}
-      const attempt = causes[2] ? ` The rollback with data has failed: ${causes[2]}.` : ''
+      const attempt = causes[2] ? ` The rollback with data has failed: ${causes[2]}` : ''
       const back = change.undoneBy ? 'is back, but fails too' : 'could not be brought back'
       return {
-        message: `${failed} Its former version ${back}: ${causes[1]}.${attempt}`,
+        message: `${failed} Its former version ${back}: ${causes[1]}${attempt}`,
         fix:
           `repair it, or run within a week: mycelium rollback ${name} --to ${snapshot} ` +
           `(this drops all that was written since ${utcText(time)})`,
       }
     }
   }
+}
+
+/** Ends a cause with a period, or with an ellipsis after the last word that fits. */
+function briefSentenceOf(cause: string): string {
+  if (cause.length <= CAUSE_CHARS_MAX) return `${cause}.`
+  const end = cause.lastIndexOf(' ', CAUSE_CHARS_MAX)
+  return `${cause.slice(0, end > 0 ? end : CAUSE_CHARS_MAX)}…`
 }
 
 function rollbackSentences({ baseline }: GuardedChange): string {
