@@ -53,11 +53,12 @@ export async function admitByName(
  * Admits work by its delegation, with the present roles of whoever has given that. Rejects with
  * `ERR_NODE_FORBIDDEN` if the delegation has ended, or if a role is lacking.
  *
- * @param delegation - its id, and the name of the `Actor` that has given it
+ * @param delegation - its id, the name of the `Actor` that has given it, and what to do once it has
+ * ended
  */
 export async function admitDelegated(
   node: Node,
-  { id, name }: { readonly id: string; readonly name: string },
+  { id, name, remedy }: { readonly id: string; readonly name: string; readonly remedy?: string },
   rule: AccessRule,
   input: Fields,
 ): Promise<Admission> {
@@ -65,7 +66,7 @@ export async function admitDelegated(
   const grantsIn = (accounts: Accounts): Grants => {
     const held = delegationsIn(accounts, node.clock.unixMs()).find((one) => one.id === id)
     if (held) return grantsOf(accounts, held.key)
-    throw new ForbiddenError(`it acts as ${name}, by a login or a key that has ended`)
+    throw new ForbiddenError(`it acts as ${name}, by a login or a key that has ended`, { remedy })
   }
   return await admit(node, { name, grantsIn }, rule, input)
 }

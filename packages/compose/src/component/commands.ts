@@ -209,6 +209,8 @@ const project = z.lazy(() =>
     git: gitOrigin.optional(),
     /** True if later commits are deployed too. */
     isFollowing: z.boolean().optional(),
+    /** True if it gets no later commits for now. A note says why. */
+    isFollowingPaused: z.boolean().optional(),
     /** The person or the API key with whose roles it deploys later commits. */
     followsAs: z.string().optional(),
     urls: lines,

@@ -21,7 +21,7 @@ import type { Context, Lan, Vm } from './context.ts'
 import { outOfMemoryNotes } from './describe-usage.ts'
 import { withEngine } from './engine-access.ts'
 import { deviceLines } from './serial/plan.ts'
-import { followFindings } from './git/describe.ts'
+import { followFindings, pauseOf } from './git/describe.ts'
 import { findGuest, type FindOptions, halfRemoved, isolatedNote } from './guest.ts'
 import { offeredHealth, offeredRestarts } from './health-offers.ts'
 import { describeSite, siteOf } from './https/sites.ts'
@@ -84,6 +84,7 @@ export async function describe(
     services,
     ...(record.git && { git: { ...record.git, url: withoutUser(record.git.url) } }),
     ...(record.following && { isFollowing: true }),
+    ...(pauseOf(context, record) && { isFollowingPaused: true }),
     ...(record.following?.setBy && { followsAs: record.following.setBy }),
     urls: [...(site?.urls ?? []), ...withLinks(urls, record.httpCandidates)],
     notes: [

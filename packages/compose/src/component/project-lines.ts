@@ -18,12 +18,16 @@ export function projectLines({
   vm,
   git,
   isFollowing,
+  isFollowingPaused,
   followsAs,
   urls,
   notes,
 }: ProjectView): string[] {
   const [first, ...more] = services.map(serviceCells)
-  const following = `; it follows later ones${followsAs ? ` as ${followsAs}` : ''}`
+  const later = `later ones${followsAs ? ` as ${followsAs}` : ''}`
+  const following = isFollowingPaused
+    ? `; it is set to follow ${later}, but gets none`
+    : `; it follows ${later}`
   const details = [
     ...(first ? renderTable(first, more) : []),
     ...(usage ? [usageText(usage)] : []),

@@ -2,7 +2,7 @@
 import { admitByName, admitDelegated } from '@mycelium/access/component'
 import { codeOf, ForbiddenError, UsageError } from '@mycelium/component'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
-import { messageOf, withoutRemedy } from '@mycelium/interface/errors'
+import { advisedOf, messageOf, withoutRemedy } from '@mycelium/interface/errors'
 import { lacksIn } from '@mycelium/vms/core'
 import type { OpenContent } from '../../core/project-source.ts'
 import { GIVEN_ENV } from '../../read/checkout.ts'
@@ -14,7 +14,7 @@ import { deploy } from '../handlers/deploy.ts'
 import { planRead, surroundingsOf } from '../handlers/text.ts'
 import type { ProjectRecord } from '../store.ts'
 import type { GuardedRun } from '../updates/guarded-run.ts'
-import { compromiseOf } from './describe.ts'
+import { compromiseOf, FOLLOW_AGAIN } from './describe.ts'
 import { hashEnv } from './env-hash.ts'
 import { originOf } from './handlers.ts'
 import { checkOut, type Fetch } from './reader.ts'
@@ -44,12 +44,13 @@ export async function asFollower<Result>(
 ): Promise<Result> {
   const { id, setBy, isDelegated } = record.following
   const compromise = compromiseOf(context, record)
-  if (compromise) throw audited(context, record, new ForbiddenError(compromise))
+  if (compromise)
+    throw audited(context, record, new ForbiddenError(compromise, { remedy: FOLLOW_AGAIN }))
   if (setBy === undefined) return await work(call)
   const [{ access }, target] = [PROJECT_COMMANDS['project.deploy-git'], { name: record.name }]
   // An earlier release may have begun a change, which this one finishes.
   const admitting = isDelegated
-    ? admitDelegated(context, { id, name: setBy }, access, target)
+    ? admitDelegated(context, { id, name: setBy, remedy: FOLLOW_AGAIN }, access, target)
     : admitByName(context, setBy, access, target)
   using admission = await admitting.catch((error: unknown) => {
     throw audited(context, record, error)
@@ -65,7 +66,7 @@ function audited(context: Context, { name, following }: Followed, error: unknown
   context.auditRefusal?.(caller ?? `project ${name}`, {
     event: 'project:followed',
     detail: { name, ...(caller && { caller }) },
-    reason: `refused: ${messageOf(error)}`,
+    reason: `refused: ${withoutRemedy(advisedOf(error))}`,
   })
   return error
 }

@@ -21,6 +21,7 @@ beforeAll(useBundleAsProgram)
 const annWith = (...grants: string[]) => ({ people: [{ name: 'ann', grants }] })
 const LOGIN = { name: 'ann/login.1', kind: 'login', hash: ANN.keyHash, person: 'ann' } as const
 const ENDED = 'it acts as ann, by a login or a key that has ended'
+const AGAIN = 'deploy the project with --follow again'
 const CHECKED = 'healthcheck: {test: "true"}'
 
 /** Deploys the first commit with `--follow`. The test then takes the place of the reconciler. */
@@ -173,13 +174,17 @@ describe.skipIf(CANNOT_FETCH)(`a followed repository ${NEEDS}`, () => {
   })
 
   it('ends with its login, and does not pass to the next person of that name', async () => {
-    const { kit, stored, check, runs } = await follow()
+    const { kit, stored, check, runs, findings } = await follow()
     expect(projectLines(await kit.view()).join()).toContain('it follows later ones as ann')
     const keys = [{ ...LOGIN, hash: 'of the next ann' }]
     await kit.setAccounts({ ...annWith('default=admin', 'network=admin'), keys })
     kit.server.commit(shopWith('nginx:2'))
     await check()
     expect(kit.history.join()).toContain(ENDED)
+    expect(await findings()).toMatchObject([{ fix: AGAIN }])
+    const lines = projectLines(await kit.view()).join('\n')
+    expect(lines).toContain('it is set to follow later ones as ann, but gets none')
+    expect(lines).toContain(`${ENDED}. To do: ${AGAIN}`)
     expect([(await stored()).guarded, (await runs()).image]).toEqual([undefined, 'nginx:1'])
   })
 
@@ -212,6 +217,7 @@ describe.skipIf(CANNOT_FETCH)(`a followed repository ${NEEDS}`, () => {
     await rewrite({ setOn: await kit.revokedNode() })
     expect(await findings()).toEqual([])
     await rewrite({ setOn: await kit.revokedNode('compromised') })
+    expect(await findings()).toMatchObject([{ fix: AGAIN }])
     kit.server.requests.length = 0
     await check()
     expect(kit.history.join()).toContain('which is revoked as compromised')
