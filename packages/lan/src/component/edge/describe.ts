@@ -6,14 +6,26 @@ const NOUNS = { names: 'HTTPS names', vpn: 'the VPN' } as const
 
 /** The failure of a node that the edge's roster lacks. */
 export const UNKNOWN_NODE = 'it does not know this node'
+/** The failure of an edge whose key is not the one that this node knows. */
+export const OTHER_KEY = 'it has another key than this node expects'
+/** The failure of a node that knows of its own revocation. */
+export const REMOVED_NODE = 'this node has been removed from the network'
+
+const REMEDIES = new Map([
+  [UNKNOWN_NODE, 'check that this node is a member, and reaches a full node: mycelium status'],
+  [
+    OTHER_KEY,
+    'check with mycelium status that this node is a member and reaches a majority. If so, give ' +
+      'the edge the token of the last edge add, and restart it',
+  ],
+  [REMOVED_NODE, 'stop its daemon, and ask a member'],
+])
 
 /** Says what works. The text may end with a remedy. */
 export function edgeStatus({ failure, forwards, isBlocked, isRelaying }: EdgeView): Advised {
   if (failure !== undefined) {
     const remedy =
-      failure === UNKNOWN_NODE
-        ? 'check that this node is a member, and reaches a full node: mycelium status'
-        : 'start it with mycelium up, and open its TCP ports 7752 and 7755'
+      REMEDIES.get(failure) ?? 'start it with mycelium up, and open its TCP ports 7752 and 7755'
     return advise(`this node cannot connect to it: ${failure}`, remedy)
   }
   if (isBlocked) {

@@ -13,7 +13,7 @@ import { isPublicAddress } from '../../core/links.ts'
 import { routesOf } from '../../core/routes.ts'
 import { StoredPlan } from '../lan/store.ts'
 import { type EDGE_COMMANDS, EDGE_KEY, type EdgeView } from './commands.ts'
-import { edgeReport } from './describe.ts'
+import { edgeReport, REMOVED_NODE } from './describe.ts'
 import { FINDINGS } from './findings.ts'
 import { encodeEdgeToken } from './identity.ts'
 import { Reconciler, type ReconcilerDeps } from './reconciler.ts'
@@ -49,7 +49,9 @@ export function createEdge(context: Context): RunningComponent<typeof EDGE_COMMA
         const relayed = context.fabric.peers
           .filter(({ isRelayed, address }) => isRelayed && address.includes(record.node))
           .map(({ peer }) => context.members().find(({ node }) => node === peer)?.name ?? peer)
-        return { edge: { ...viewOf(record, reconciler), ...(relayed.length > 0 && { relayed }) } }
+        return {
+          edge: { ...viewOf(context, record, reconciler), ...(relayed.length > 0 && { relayed }) },
+        }
       },
     },
     survey: async (options) => {
@@ -57,7 +59,12 @@ export function createEdge(context: Context): RunningComponent<typeof EDGE_COMMA
       if (record === undefined) return []
       const { plan } = await new StoredPlan(context).read(options)
       const names = routesOf(plan).some(({ isPublic }) => isPublic)
-      return [edgeReport(viewOf(record, reconciler), { names, relay: context.listen.length > 0 })]
+      return [
+        edgeReport(viewOf(context, record, reconciler), {
+          names,
+          relay: context.listen.length > 0,
+        }),
+      ]
     },
     findings: () => {
       const { record, uplink } = reconciler
@@ -71,9 +78,16 @@ export function createEdge(context: Context): RunningComponent<typeof EDGE_COMMA
   }
 }
 
-function viewOf({ address }: EdgeRecord, { uplink, probe }: Reconciler): EdgeView {
+function viewOf(
+  context: Context,
+  { address }: EdgeRecord,
+  { uplink, probe }: Reconciler,
+): EdgeView {
   const { status, failure = 'it has just been added' } = uplink ?? {}
-  if (status === undefined) return { address, failure, forwards: [], isRelaying: false }
+  if (status === undefined) {
+    const why = context.isSelfRevoked?.() ? REMOVED_NODE : failure
+    return { address, failure: why, forwards: [], isRelaying: false }
+  }
   const forwards = (['names', 'vpn'] as const).filter((what) =>
     status.served.includes(EDGE_PORTS[what === 'names' ? 'https' : what]),
   )

@@ -2,8 +2,13 @@ import type { NodeContext } from '@mycelium/component'
 import { type EdgePath, TokenBucket } from '@mycelium/gateway'
 import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
-import { certifyNodeKey, dialLinkRelay, type RendezvousPoint } from '@mycelium/rhizomorph'
-import { UNKNOWN_NODE } from './describe.ts'
+import {
+  certifyNodeKey,
+  dialLinkRelay,
+  PeerKeyError,
+  type RendezvousPoint,
+} from '@mycelium/rhizomorph'
+import { OTHER_KEY, UNKNOWN_NODE } from './describe.ts'
 import { RosterReporter, type RosterReporterDeps } from './roster-reporter.ts'
 import { CONTROL_LIMIT, Tunnel } from './tunnel.ts'
 import { type EdgeStatus, type FromEdge, fromEdge, NODE_KEYS, type ToEdge } from './wire.ts'
@@ -13,6 +18,12 @@ const REDIAL_MS_MIN = 125
 const REDIAL_MS_MAX = 1_000
 
 export type UplinkDeps = RosterReporterDeps & Pick<NodeContext, 'logger' | 'seed'>
+
+function failureOf(error: unknown): string {
+  if (error instanceof PeerKeyError) return OTHER_KEY
+  const isTimeout = error instanceof Error && error.name === 'TimeoutError'
+  return isTimeout ? 'it does not answer' : messageOf(error)
+}
 
 /** A node's connection to the edge. It dials out, and does so again until it is disposed of. */
 export class Uplink implements AsyncDisposable {
@@ -62,8 +73,7 @@ export class Uplink implements AsyncDisposable {
         const { message } = await tunnel.ended
         this.failure = this.status ? message : UNKNOWN_NODE
       } catch (error) {
-        const isTimeout = error instanceof Error && error.name === 'TimeoutError'
-        this.failure = isTimeout ? 'it does not answer' : messageOf(error)
+        this.failure = failureOf(error)
       }
       if (this.status) {
         logger.log('info', 'edge disconnected', { why: this.failure })

@@ -1,6 +1,11 @@
 import { expect, it } from 'vitest'
 import type { EdgeView } from '../../../src/component/edge/commands.ts'
-import { edgeLosses, edgeReport } from '../../../src/component/edge/describe.ts'
+import {
+  edgeLosses,
+  edgeReport,
+  OTHER_KEY,
+  REMOVED_NODE,
+} from '../../../src/component/edge/describe.ts'
 
 const WELL: EdgeView = { address: '203.0.113.7', forwards: ['names', 'vpn'], isRelaying: true }
 const reportOf = (change: Partial<EdgeView>, names = true) =>
@@ -18,6 +23,14 @@ it('reports each part that does not work', () => {
   expect(reportOf({ isBlocked: true }).state).toBe('degraded')
   expect(reportOf({ isBlocked: true }).message).toMatch(/port 443 does not answer.*firewall/)
   expect(reportOf({ isRelaying: false }).risk).toMatch(/7752/)
+})
+
+it.each([
+  ['it does not answer', /^start it with mycelium up/],
+  [OTHER_KEY, /this node is a member.*the token of the last edge add/],
+  [REMOVED_NODE, /^stop its daemon/],
+])('has a remedy for the failure "%s"', (failure, remedy) => {
+  expect(reportOf({ failure }).remedy).toMatch(remedy)
 })
 
 it('names what stops without the edge', () => {
