@@ -29,7 +29,8 @@ export const NOTES: Readonly<Record<string, string>> = {
     'In a code, letter case, dashes and spaces do not matter. O is read as 0, and I and L as 1. ' +
     'The node that made it must accept TCP 7752, and both machines mDNS (UDP 5353). Give --at if ' +
     'they are in different IPv4 subnets, multicast does not pass, or either node listens only on ' +
-    'loopback. Use a token if this machine has untrusted users, who can read command lines.',
+    'loopback. Use a token if this machine has untrusted users, who can read command lines. ' +
+    '--at and --systemd are only for a code: after a token, run mycelium up --systemd.',
   demo:
     'After SIGKILL, a directory mycelium-demo-* remains in the temporary directory. The same ' +
     "user's next demo removes it.",
