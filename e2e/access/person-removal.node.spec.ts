@@ -81,6 +81,10 @@ it('removes a person, adds another of that name, and finds nothing inherited', a
   expect(await run('key list')).toMatch(/^lodger.follow.shop +delegation of lodger /m)
 
   expect(await run(`person remove ${NAME}`)).toContain('have ended: lodger/follow.shop.')
+  // The port closes with the last person.
+  const whoami = () => must('whoami', '--context', 'garden')
+  const closed = /ECONNREFUSED.*closed once the last person and API key are removed/
+  await vi.waitFor(() => expect(whoami()).rejects.toThrow(closed), PATIENCE)
   // The project still has the name for its messages, and its delegation is gone.
   const isHistory = (one: string): boolean => one.startsWith('events/')
   expect((await naming(NAME)).filter((one) => !isHistory(one))).toEqual([key])

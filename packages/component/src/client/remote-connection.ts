@@ -91,7 +91,8 @@ async function connectFirst(
     const fix = errors.some((error) => OTHER_CA.test(codeOf(error) ?? ''))
       ? "a server has another CA than this login. If an admin has replaced the network's CA, " +
         'ask for a new invitation or key, and run mycelium context remove NAME and mycelium login'
-      : 'check that a full node runs, and that this machine reaches its port'
+      : 'check that a full node runs, and that this machine reaches its port. That port is also ' +
+        'closed once the last person and API key are removed: then ask for a new invitation'
     throw new NotReadyError(`no node of ${network} answers (${causes.join(', ')})`, { fix })
   })
 }
