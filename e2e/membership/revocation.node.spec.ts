@@ -245,8 +245,12 @@ it('a node whose certificate is revoked has no port until it rejoins', async () 
 
   await (await ann.context).membership.revoke({ serial }, 'removed')
   await eventually(() => expect(portsOfBob()).toEqual([]))
+  // It still knows after a restart, with nobody to refuse it.
+  await ann.daemon[Symbol.asyncDispose]()
   await restartBob()
   await eventually(() => expect(portsOfBob()).toEqual([]))
+  await start('ann', '127.0.0.1')
+  await run('status --wait')
   await run(`rejoin --token-file ${await token()}`, 'bob')
   await eventually(() => expect(portsOfBob()).toHaveLength(2))
   await run('status --wait', 'bob')
