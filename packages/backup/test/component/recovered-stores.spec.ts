@@ -64,6 +64,7 @@ const FILES: Readonly<Record<string, readonly string[]>> = {
     'management/component/node-key/store.ts',
     'membership/node-parts.ts',
     'node/daemon/bootstrap-runner.ts',
+    'node/daemon/watch-revocation.ts',
     'spores/component/node-types/store.ts',
     'spores/component/services/store.ts',
   ],

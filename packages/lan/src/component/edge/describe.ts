@@ -15,7 +15,7 @@ const REMEDIES = new Map([
   [UNKNOWN_NODE, 'check that this node is a member, and reaches a full node: mycelium status'],
   [
     OTHER_KEY,
-    'check with mycelium status that this node is a member and reaches a majority. If so, give ' +
+    'run mycelium status. If this node is a member and reaches a majority, give ' +
       'the edge the token of the last edge add, and restart it',
   ],
   [REMOVED_NODE, 'stop its daemon, and ask a member'],
