@@ -191,15 +191,17 @@ export async function dialTls(
   signal: AbortSignal,
 ): Promise<LinkSocket> {
   signal.throwIfAborted()
-  const native = 'socket' in target ? undefined : nativeInitOf(init)
-  if (native === undefined || 'socket' in target) return await dialNode(target, init, check, signal)
+  if ('socket' in target) return await dialNode(target.socket, init, check, signal)
   const tcp = connectTcp({ ...target, noDelay: true })
-  tcp.pause() // only the addon may read from it
+  tcp.pause() // only TLS may read from it
   let link: NativeSocket | undefined
   const abort = (): void => void (link ?? tcp).destroy(signal.reason as Error)
   signal.addEventListener('abort', abort)
   try {
+    // A TLS context costs more than a refused connection, so a dead peer must not cause one.
     await once(tcp, 'connect')
+    const native = nativeInitOf(init)
+    if (native === undefined) return await dialNode(tcp, init, check, signal)
     link = new NativeSocket(tcp, { ...native, isServer: false })
     await link.opened
     check(link)
@@ -214,14 +216,14 @@ export async function dialTls(
 }
 
 async function dialNode(
-  target: TlsTarget,
+  stream: Duplex,
   credentials: TlsInit,
   check: (socket: LinkSocket) => void,
   signal: AbortSignal,
 ): Promise<TLSSocket> {
   return await new Promise<TLSSocket>((resolve, reject) => {
     const socket = connect({
-      ...target,
+      socket: stream,
       ...contextOf(credentials),
       rejectUnauthorized: false, // no chain: `check` compares the key itself
       checkServerIdentity: () => undefined,
