@@ -7,6 +7,8 @@ import { until } from './process-kit.ts'
 
 /** This allows for emulation on a busy machine. */
 const BOOT_MS_MAX = 60_000
+/** The guest writes all the time, so the rounds of two first copies send about 1 GB. */
+const COPY_MS_MAX = 60_000
 
 const CONFIGS = shortOrLong<readonly Partial<VmConfig>[]>(
   [{}],
@@ -26,7 +28,8 @@ it.for(CONFIGS)(
     const protect = async (...standbys: (typeof first)[]): Promise<void> => {
       const peers = standbys.map(({ id }) => id)
       first.host.setPeers(peers)
-      await until(() => first.told['in-sync']?.members.join() === peers.join(), 'it is protected')
+      const isProtected = () => first.told['in-sync']?.members.join() === peers.join()
+      await until(isProtected, 'it is protected', COPY_MS_MAX)
     }
 
     await protect(second)
