@@ -487,9 +487,14 @@ export const SUBJECTS: readonly Subject[] = [
     packages: ['spores', 'raft', 'places', 'disk'],
     needs: ['root', 'places'],
     tests: systemTests('spores', 'raft', 'places', 'disk'),
-    short: { covers: 'the shared state and its witnesses: drills, a frozen disk, and a restore' },
+    // A store's thousand clients share one process, which needs a whole core for their pings.
+    short: {
+      covers: 'the shared state and its witnesses: drills, a frozen disk, and a restore',
+      isExclusive: true,
+    },
     long: {
       covers: 'known bugs in the drill, more disk faults, and witnesses on three S3 servers',
+      isExclusive: true,
       needs: ['place-servers'],
     },
   },
