@@ -10,7 +10,7 @@ import {
 import type { AbortOptions } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { readThreadTimes } from '@mycelium/interface/system'
-import { isBootOverdue } from './core/boot-limit.ts'
+import { type BootTimes, isBootOverdue } from './core/boot-limit.ts'
 import {
   acceleratedPlatform,
   type HostProcessor,
@@ -64,6 +64,16 @@ const POLL_INTERVAL_MS = 250
  * cache the result. Rejects only on abort.
  */
 export async function probeAccelerator(init: AcceleratorProbeInit): Promise<AcceleratorProbe> {
+  return await probeUntil(isBootOverdue, init)
+}
+
+type IsOverdue = (times: BootTimes) => boolean
+
+/** Implements {@link probeAccelerator}, and gives up on the guest when `isOverdue` says so. */
+export async function probeUntil(
+  isOverdue: IsOverdue,
+  init: AcceleratorProbeInit,
+): Promise<AcceleratorProbe> {
   const { qemu, kvmDevice = '/dev/kvm', signal } = init
   const tcg = (reason: string): AcceleratorProbe => ({ accelerator: 'tcg', reason })
   signal?.throwIfAborted()
@@ -80,7 +90,7 @@ export async function probeAccelerator(init: AcceleratorProbeInit): Promise<Acce
   try {
     const found = await probeProcessor(init)
     const image = typeof init.image === 'function' ? await init.image() : init.image
-    const processor = await bootWithKvm(init, image, found)
+    const processor = await bootWithKvm(init, image, found, isOverdue)
     return { accelerator: 'kvm', processor, reason: 'a guest boots with it' }
   } catch (error) {
     signal?.throwIfAborted()
@@ -135,6 +145,7 @@ async function bootWithKvm(
   { qemu, signal }: AcceleratorProbeInit,
   guest: GuestImage,
   processor: HostProcessor,
+  isOverdue: IsOverdue,
 ): Promise<HostProcessor> {
   const { architecture, machineTypes } = qemu
   const common = acceleratedPlatform(architecture, [processor])
@@ -153,14 +164,14 @@ async function bootWithKvm(
     },
     'run',
   )
-  await boot(machine, signal)
+  await boot(machine, isOverdue, signal)
   if (processor.arm === undefined) return processor
   const state = await machine.stopAndSaveState().state
   return { ...processor, arm: { ...processor.arm, ...registersIn(state) } }
 }
 
 /** Starts the machine and resolves when its guest is ready. The caller disposes of the machine. */
-async function boot(machine: Machine, signal?: AbortSignal): Promise<void> {
+async function boot(machine: Machine, isOverdue: IsOverdue, signal?: AbortSignal): Promise<void> {
   signal?.throwIfAborted()
   const { promise, resolve, reject } = Promise.withResolvers<void>()
   const onAbort = (): void => reject(signal?.reason)
@@ -170,7 +181,7 @@ async function boot(machine: Machine, signal?: AbortSignal): Promise<void> {
     const runQueueMs = runningSince === undefined ? 0 : runQueueMsOf(machine)
     const now = performance.now()
     const elapsedMs = now - startedAt
-    if (!isBootOverdue({ elapsedMs, runningMs: now - (runningSince ?? now), runQueueMs })) return
+    if (!isOverdue({ elapsedMs, runningMs: now - (runningSince ?? now), runQueueMs })) return
     reject(new Error(`it did not boot in ${Math.floor(elapsedMs / 1_000)} s`))
   }
   const timer = setInterval(poll, POLL_INTERVAL_MS)

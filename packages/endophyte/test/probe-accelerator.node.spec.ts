@@ -5,7 +5,12 @@ import { Duplex, PassThrough } from 'node:stream'
 import { type GuestImage, prepareGuestImage } from '@mycelium/images'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { QemuStartError } from '../src/errors.ts'
-import { accessFix, explainFailure, probeAccelerator } from '../src/probe-accelerator.ts'
+import {
+  accessFix,
+  explainFailure,
+  probeAccelerator,
+  probeUntil,
+} from '../src/probe-accelerator.ts'
 import { probeQemu, type QemuProbe } from '../src/qemu/probe.ts'
 import { createDirectSpawner, type QemuSpawner } from '../src/qemu/spawner.ts'
 
@@ -137,7 +142,8 @@ test.runIf(process.arch === 'x64')(
   async () => {
     const { lastStart, ...init } = await qemuWithEmulatedKvm()
     const spawner = askingAboutMax
-    const probe = await probeAccelerator({ ...init, image, spawner, kvmDevice: '/dev/null' })
+    // The probe's time limit is meant for KVM, and an emulated guest may need longer.
+    const probe = await probeUntil(() => false, { ...init, image, spawner, kvmDevice: '/dev/null' })
     expect(probe).toMatchObject({ accelerator: 'kvm' })
     const uid = process.getuid?.() === 0 ? 65_534 : process.getuid?.()
     const start = await lastStart()
@@ -146,5 +152,16 @@ test.runIf(process.arch === 'x64')(
     expect(features).toContain('avx2')
     const cpu = `Nehalem-v1,vendor=${maker},${features.join('=on,')}=on,enforce`
     expect(start).toContain(` -accel kvm -cpu ${cpu} `)
+  },
+)
+
+test.runIf(process.arch === 'x64')(
+  'a guest that is overdue is the reason for emulation (on x86-64 only)',
+  async () => {
+    const init = { ...(await qemuWithEmulatedKvm()), image, spawner: askingAboutMax }
+    expect(await probeUntil(() => true, { ...init, kvmDevice: '/dev/null' })).toEqual({
+      accelerator: 'tcg',
+      reason: expect.stringMatching(/does not run a guest: it did not boot in \d+ s$/),
+    })
   },
 )
