@@ -629,8 +629,15 @@ export const SUBJECTS: readonly Subject[] = [
     name: 'tutorial',
     packages: ['page', 'compose', 'node', 'membership', 'setup'],
     needs: ['root', 'qemu', 'registry', 'browser'],
-    short: { covers: 'the tutorials in bare namespaces, and every screen of the web page' },
-    long: { covers: "the page's main actions, and a project from a pasted file" },
+    // Its nodes run at terminals, and so would take most CPU time from another subject.
+    short: {
+      covers: 'the tutorials in bare namespaces, and every screen of the web page',
+      isExclusive: true,
+    },
+    long: {
+      covers: "the page's main actions, and a project from a pasted file",
+      isExclusive: true,
+    },
   },
   {
     name: 'updates',

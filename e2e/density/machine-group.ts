@@ -14,8 +14,8 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { prefixOfGroup } from '@mycelium/drills/testing'
+import { findCpuGroup } from '@mycelium/interface/cpu-group'
 import { vi } from 'vitest'
-import { findCpuGroup } from '../../packages/endophyte/src/core/cpu-group.ts'
 
 const PREFIX = 'mycelium-density-'
 const MEBIBYTE = 2 ** 20
@@ -31,7 +31,7 @@ export class MachineGroup implements AsyncDisposable {
   constructor(parent: string, mebibytes: number) {
     this.#folder = mkdtempSync(join(parent, PREFIX))
     this.#isFirstVersion = existsSync(join(this.#folder, 'memory.limit_in_bytes'))
-    const cpu = findCpuGroup(textOf('/proc/self/cgroup'), textOf('/proc/self/mountinfo'))
+    const cpu = findCpuGroup()
     const others = cpu?.version === 1 ? [mkdtempSync(join(cpu.folder, PREFIX))] : []
     this.#folders = [this.#folder, ...others]
     const bytes = `${mebibytes * MEBIBYTE}`

@@ -1,17 +1,8 @@
-import {
-  closeSync,
-  existsSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  rmdirSync,
-  writeFileSync,
-  writeSync,
-} from 'node:fs'
+import { closeSync, existsSync, openSync, readdirSync, writeFileSync, writeSync } from 'node:fs'
 import { getPriority } from 'node:os'
 import { join } from 'node:path'
-import { findCpuGroup, QUOTA_PERIOD_US, quotaUs, sharesOf } from './core/cpu-group.ts'
+import { createCpuGroup, findCpuGroup, removeCpuGroup } from '@mycelium/interface/cpu-group'
+import { QUOTA_PERIOD_US, quotaUs } from './core/cpu-quota.ts'
 
 const GROUP_PREFIX = 'mycelium-vcpu-'
 
@@ -44,28 +35,15 @@ export class VcpuQuota {
    * @throws the system's error if cgroups are missing or not writable
    */
   static open(pid: number, threads: readonly number[]): VcpuQuota {
-    const location = findLocation()
-    if (location === undefined) throw new Error('no cgroup with the CPU controller is mounted')
-    const { version, folder: parent } = location
-    const folder = join(parent, `${GROUP_PREFIX}${pid}`)
-    mkdirSync(folder)
+    const nice = getPriority(threads[0] ?? pid)
+    const { version, folder } = createCpuGroup(`${GROUP_PREFIX}${pid}`, nice)
     try {
-      if (version === 1) {
-        writeFileSync(join(folder, 'cpu.cfs_period_us'), `${QUOTA_PERIOD_US}`)
-      } else {
-        // The order matters: a group with processes delegates a controller only to threaded groups.
-        // The controller stays enabled, because other guests may need it.
-        writeFileSync(join(folder, 'cgroup.type'), 'threaded')
-        writeFileSync(join(parent, 'cgroup.subtree_control'), '+cpu')
-      }
-      const nice = getPriority(threads[0] ?? pid)
-      if (version === 1) writeFileSync(join(folder, 'cpu.shares'), `${sharesOf(nice)}`)
-      else writeFileSync(join(folder, 'cpu.weight.nice'), `${nice}`)
+      if (version === 1) writeFileSync(join(folder, 'cpu.cfs_period_us'), `${QUOTA_PERIOD_US}`)
       const members = join(folder, version === 1 ? 'tasks' : 'cgroup.threads')
       for (const thread of threads) writeFileSync(members, `${thread}`)
       return new VcpuQuota(folder, version, threads.length)
     } catch (error) {
-      removeGroup(folder)
+      removeCpuGroup(folder)
       throw error
     }
   }
@@ -92,7 +70,7 @@ export class VcpuQuota {
   /** Removes the group. Call it when the threads are gone. */
   close(): void {
     closeSync(this.#fd)
-    removeGroup(this.#folder)
+    removeCpuGroup(this.#folder)
   }
 
   #write(intensity: number): boolean {
@@ -112,28 +90,14 @@ export class VcpuQuota {
 /** Removes the groups that killed host processes have left behind. */
 export function sweepVcpuQuotas(): void {
   try {
-    const folder = findLocation()?.folder
+    const folder = findCpuGroup()?.folder
     if (folder === undefined) return
     for (const name of readdirSync(folder)) {
       const pid = name.startsWith(GROUP_PREFIX) && name.slice(GROUP_PREFIX.length)
       // A group that is being created has no thread yet, but its process exists.
-      if (pid !== false && !existsSync(`/proc/${pid}`)) removeGroup(join(folder, name))
+      if (pid !== false && !existsSync(`/proc/${pid}`)) removeCpuGroup(join(folder, name))
     }
   } catch {
     // A process that cannot read this directory has created no groups in it.
-  }
-}
-
-function findLocation(): ReturnType<typeof findCpuGroup> {
-  const read = (name: string): string => readFileSync(`/proc/self/${name}`, 'utf8')
-  return findCpuGroup(read('cgroup'), read('mountinfo'))
-}
-
-/** Removes a group if it can. The kernel refuses while the group has threads. */
-function removeGroup(folder: string): void {
-  try {
-    rmdirSync(folder)
-  } catch {
-    // The next sweep finds it.
   }
 }

@@ -1,16 +1,14 @@
 /** Reads the kernel's data about the cgroup of a guest's vCPUs. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { findCpuGroup } from '../src/core/cpu-group.ts'
-
-const read = (name: string): string => readFileSync(`/proc/self/${name}`, 'utf8')
+import { findCpuGroup } from '@mycelium/interface/cpu-group'
 
 /**
  * Returns the cgroup directory of a guest's vCPUs.
  * @param pid - the pid of its QEMU
  */
 export function groupOf(pid: number): string {
-  const { folder = '' } = findCpuGroup(read('cgroup'), read('mountinfo')) ?? {}
+  const { folder = '' } = findCpuGroup() ?? {}
   return join(folder, `mycelium-vcpu-${pid}`)
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { findCpuGroup, quotaUs } from '../../src/core/cpu-group.ts'
+import { findCpuGroup } from '../src/cpu-group.ts'
 
 const V1 = [
   '31 22 0:28 / /sys/fs/cgroup rw,relatime - tmpfs tmpfs rw,mode=755',
@@ -37,15 +37,4 @@ describe('the CPU cgroup of this process', () => {
   ])('is not found if %s', (_, groups, mounts) => {
     expect(findCpuGroup(groups, mounts)).toBeUndefined()
   })
-})
-
-it.each([
-  [0, 1, undefined],
-  [0.45, 1, 5_500],
-  [0.45, 4, 22_000],
-  [0.9, 1, 1_000],
-  [1, 1, 1_000], // This is the kernel's minimum.
-  [1, 8, 1_000],
-])('at intensity %d, %d threads get a quota of %j us per 10 ms', (intensity, threads, expected) => {
-  expect(quotaUs(intensity, threads)).toBe(expected)
 })
