@@ -60,6 +60,7 @@ export const NODE_WORDS: Words = {
     'the audit log is put aside': ({ why, aside }) =>
       `${why}. It was moved to ${aside}, and a new log was started`,
     'configuration ignored': ({ why }) => why,
+    'no CPU cgroup': ({ why }) => why,
     'wrong join code': ({ tag, address, triesLeft }) =>
       `${hostOf(address)} tried a wrong join code for ${tag}-...; tries left: ${triesLeft}`,
     'join code locked': ({ tag, address }) =>

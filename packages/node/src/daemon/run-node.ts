@@ -33,6 +33,11 @@ export async function runNode(
     logger.log('warn', 'configuration ignored', { why })
   // This runs last, since the daemon logs while it stops.
   using _flushed = { [Symbol.dispose]: () => logger.flush?.() }
+  // Without a terminal, the cgroup belongs to the program that has started the daemon.
+  using _group =
+    process.stderr.isTTY && !init.isDev
+      ? (await import('./own-cpu-group.ts')).enterOwnCpuGroup(logger)
+      : undefined
   let asked = Promise.withResolvers<Order>()
   const ask = (order: Order): void => asked.resolve(order)
   // A restart would end the workloads of a temporary node.

@@ -60,7 +60,7 @@ export async function up(
     await offerPorts(portsOfNode(effective.config), openPorts ?? false, context)
   }
   const kind = dev && { isDev: true, isTemporary: options.dataDir === undefined }
-  const { signal, isLive, progress, hint, note, typed } = context
+  const { signal, isLive, progress, hint, typed } = context
   const init = { paths, effective, version: version(), args: given.flags.args, ...kind }
   const { runNode } = await import('../../daemon/run-node.ts')
   const { upLines } = await import('@mycelium/setup/core')
@@ -69,11 +69,6 @@ export async function up(
     const names = namesOfNodes(status.members)
     for (const line of lines) (isLive ? progress : hint)(withNodeNames(line, names))
   }
-  // A program that starts the daemon without a terminal, such as systemd, decides on its cgroup.
-  using _group =
-    process.stderr.isTTY && dev === undefined
-      ? (await import('./own-cpu-group.ts')).enterOwnCpuGroup(note)
-      : undefined
   await runNode(init, context, async (daemon) => {
     if (!isLive && !process.stderr.isTTY) return undefined
     await untilReady(daemon, signal)

@@ -4,11 +4,12 @@
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Logger } from '@mycelium/interface'
 import { createCpuGroup, removeCpuGroup } from '@mycelium/interface/cpu-group'
 import { messageOf } from '@mycelium/interface/errors'
 import { guestNice } from '@mycelium/interface/system'
 
-/** The name is always the same, so that a daemon joins the guests that have outlived the last one. */
+/** The name is fixed, so that a daemon joins the guests that have outlived the previous one. */
 const NAME = 'mycelium-node'
 /** This is nine times the weight of another program, and so close to the unit's `CPUWeight`. */
 const NICE = -10
@@ -16,10 +17,8 @@ const NICE = -10
 /**
  * Moves this process into the group, unless it is in such a group already. Disposal moves it back,
  * and removes the group if nothing else runs in it.
- *
- * @param warn - is told if that is impossible
  */
-export function enterOwnCpuGroup(warn: (line: string) => void): Disposable | undefined {
+export function enterOwnCpuGroup(logger: Logger): Disposable | undefined {
   if (guestNice() > 0) return undefined
   try {
     const { folder } = createCpuGroup(NAME, NICE)
@@ -31,10 +30,10 @@ export function enterOwnCpuGroup(warn: (line: string) => void): Disposable | und
       },
     }
   } catch (error) {
-    warn(
-      `This node has no CPU cgroup of its own (${messageOf(error)}). If the machine runs short of ` +
-        'CPU time, it may lose its guests to another host. The systemd service prevents that.',
-    )
+    const why =
+      `This node has no CPU cgroup of its own (${messageOf(error)}). If the machine runs short ` +
+      'of CPU time, it may lose its guests to another host. The systemd service prevents that.'
+    logger.log('warn', 'no CPU cgroup', { why })
     return undefined
   }
 }
