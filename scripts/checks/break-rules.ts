@@ -276,6 +276,12 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
     ],
     ['remedy in a text', shell('label'), append("export const t = 'To do: x'"), 'no-remedy-label'],
     ['lost remedy', shell('fix'), append('throw new UsageError(toDo())'), 'remedy-is-a-field'],
+    [
+      'impatient connection',
+      shell('dial'),
+      append("import { connect } from 'node:net'\nconnect({ host: 'a.test', port: 1 })"),
+      'connect-patiently',
+    ],
     ['long line', shell('line'), append(`// ${'x'.repeat(100)}`), 'max-len'],
     [
       'long function',

@@ -2,7 +2,7 @@
 
 /** The part of ESLint's rule context, which oxlint implements, that these rules use. */
 interface Context {
-  readonly sourceCode: { readonly lines: readonly string[] }
+  readonly sourceCode: { readonly lines: readonly string[]; getText(node?: object): string }
   report(problem: { readonly message: string; readonly node?: object; readonly loc?: object }): void
 }
 
@@ -32,6 +32,38 @@ function forbid(selector: string, message: string): Rule {
   return { create: (context) => ({ [selector]: (node) => context.report({ message, node }) }) }
 }
 
+/** The modules whose functions open TCP connections, and the names of those functions. */
+const DIALING_MODULE = '/^(node:(net|tls|https?|http2)|ws|nodemailer|@libp2p.tcp)$/'
+const DIALER = '/^(connect|createConnection|request|get|WebSocket|createTransport|tcp)$/'
+/** Matches a first argument that names a Unix socket, or a connection that is open. */
+const NO_DIAL = /^(?:[\w.#]*path|\{ path\b)|\b(?:sock(?:et)?|connection|createConnection)\b/i
+
+/** Reports the calls that may connect to a name, in a file that does not use `connectPatiently`. */
+const connectPatiently: Rule = {
+  create: (context) => {
+    const text = (node?: object): string => context.sourceCode.getText(node)
+    if (text().includes('connectPatiently(')) return {}
+    const dialers = new Set(['fetch'])
+    const from = `ImportDeclaration[source.value=${DIALING_MODULE}] >`
+    const message = 'Use openSocket or connectPatiently of @mycelium/interface/net.'
+    const functions = new Set(
+      text()
+        .matchAll(/(?:function|const) (\w+)/g)
+        .map(([, name]) => name),
+    )
+    return {
+      [`${from} :matches([imported.name=${DIALER}], :not(ImportSpecifier, Literal))`]: (node) =>
+        void dialers.add(text(node).split(' ').at(-1) ?? ''),
+      'CallExpression, NewExpression': (node) => {
+        const { callee, arguments: all } = node as { callee: object; arguments: object[] }
+        const [, name = ''] = /^(\w+)(?:\.\w+)?$/.exec(text(callee)) ?? []
+        if (!dialers.has(name) || functions.has(name)) return
+        if (!all[0] || !NO_DIAL.test(text(all[0]))) context.report({ message, node })
+      },
+    }
+  },
+}
+
 const rules: Readonly<Record<string, Rule>> = {
   // The formatter wraps code, but leaves long comments and strings as they are.
   'max-len': forbidLines(
@@ -49,6 +81,7 @@ const rules: Readonly<Record<string, Rule>> = {
     ].join(', '),
     'Pass the field `remedy` on, and do not search a message for it.',
   ),
+  'connect-patiently': connectPatiently,
   'no-export-all': forbid('ExportAllDeclaration', 'Name what is exported.'),
   'no-recursive-readdir': forbid(
     'CallExpression[callee.name=/^readdir/] > ObjectExpression > [key.name="recursive"]',

@@ -4,6 +4,7 @@ import { connect } from 'node:tls'
 import type { AbortOptions, Clock } from '@mycelium/interface'
 import { checkReleasedOptions } from '@mycelium/interface/arguments'
 import { messageOf } from '@mycelium/interface/errors'
+import { openSocket } from '@mycelium/interface/net'
 import { createSystemClock, withTimeout } from '@mycelium/interface/system'
 import { fingerprintOf } from '@mycelium/rhizomorph'
 import { type BridgeAddress, formatBridgeAddress } from './addresses.ts'
@@ -99,7 +100,9 @@ async function findFingerprints(
   // The inviting side asks for a certificate, and this one tells it nothing.
   const { certificate: cert, privateKey: key } = credentialsOf(createBridgeKey())
   const probes = addresses.map(async ({ host, port }) => {
-    const socket = connect({ host, port, cert, key, rejectUnauthorized: false })
+    const tcp = await openSocket({ host, port }, { signal: limited }).catch(() => undefined)
+    if (tcp === undefined) return []
+    const socket = connect({ socket: tcp, cert, key, rejectUnauthorized: false })
     try {
       await once(
         socket.on('error', () => {}),

@@ -1,4 +1,3 @@
-import { connect, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import {
   type AbortOptions,
@@ -17,6 +16,7 @@ import {
   givenOptions,
   type Shape,
 } from '@mycelium/interface/arguments'
+import { openSocket } from '@mycelium/interface/net'
 import { withClock } from '@mycelium/interface/system'
 import { PURPOSE_PREFIX_DEFAULT, STREAMS_MAX } from './constants.ts'
 import { checkService } from './check-arguments.ts'
@@ -218,28 +218,26 @@ class ChannelInstances implements InstanceServer {
     }
     if (!mayUse()) return refuse('not-allowed')
     const onread = this.#buffers.into(stream)
-    const socket = connect({ ...target, allowHalfOpen: true, noDelay: true, onread })
-    const fail = (error: Error): void => {
-      if (stream.destroyed) return // the opener has gone
-      this.#log('endpoint-service-unreachable', { service, error })
-      refuse('unreachable')
-    }
-    const giveUp = (): void => this.#giveUp(socket)
-    const cancel = this.#deps.clock.schedule(this.#deps.clock.now() + this.#connectMs, giveUp)
-    socket.once('error', fail)
+    const { clock } = this.#deps
+    const given = new AbortController()
+    const giveUp = (): void =>
+      given.abort(new Error(`not connected within ${this.#connectMs} ms, or not wanted any more`))
+    const cancel = clock.schedule(clock.now() + this.#connectMs, giveUp)
     stream.once('close', giveUp)
-    socket.once('close', cancel)
-    socket.once('connect', () => {
-      cancel()
-      socket.removeListener('error', fail)
-      stream.removeListener('close', giveUp)
-      joinStreams(socket, stream)
-      connection.accept(stream)
-    })
-  }
-
-  #giveUp(socket: Socket): void {
-    socket.destroy(new Error(`not connected within ${this.#connectMs} ms, or not wanted any more`))
+    openSocket({ ...target, allowHalfOpen: true, noDelay: true, onread }, given).then(
+      (socket) => {
+        cancel()
+        stream.removeListener('close', giveUp)
+        joinStreams(socket, stream)
+        connection.accept(stream)
+      },
+      (error: unknown) => {
+        cancel()
+        if (stream.destroyed) return // the opener has gone
+        this.#log('endpoint-service-unreachable', { service, error })
+        refuse('unreachable')
+      },
+    )
   }
 
   #log(event: string, fields: object): void {

@@ -1,5 +1,6 @@
 import { on } from 'node:events'
-import { connect, type Socket } from 'node:net'
+import type { Socket } from 'node:net'
+import { openSocket } from '@mycelium/interface/net'
 
 export interface DialProtocolInit {
   readonly host: string
@@ -14,8 +15,7 @@ export interface DialProtocolInit {
  * socket is neither encrypted nor authenticated, and the caller must destroy it.
  */
 export async function dialProtocol(init: DialProtocolInit): Promise<Socket> {
-  const socket = connect({ host: init.host, port: init.port })
-  socket.on('error', () => {}) // a pending wait gets the error; later ones do not matter
+  const socket = await openSocket({ host: init.host, port: init.port }, init)
   try {
     await select(socket, init)
     return socket

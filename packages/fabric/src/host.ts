@@ -13,7 +13,7 @@ import { tcp } from '@libp2p/tcp'
 import { yamux } from '@libp2p/yamux'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
-import { guestSubnetTest } from '@mycelium/interface/net'
+import { connectPatiently, guestSubnetTest } from '@mycelium/interface/net'
 import { createLibp2p, type Libp2pOptions } from 'libp2p'
 import { hostOf, inAdvertisedOrder, isOwnAddress, isRelayedAddress } from './addresses.ts'
 import {
@@ -108,7 +108,7 @@ export async function createHost(
         internals = components
         if (config.usesOutsideRelays)
           refuseOutsideStreams(components.registrar, (relay) => reservations.isOutside(relay))
-        return tcp()(components)
+        return dialingPatiently(tcp()(components))
       },
       circuitRelayTransport(),
     ],
@@ -231,4 +231,12 @@ export function createGater(
     denyOutboundRelayedConnection: (source, destination) => denies(source) || denies(destination),
     denyInboundRelayedConnection: (relay, remote) => denies(relay) || denies(remote),
   }
+}
+
+/** The TCP transport passes the options of a dial on to its socket. */
+function dialingPatiently(transport: Transport): Transport {
+  const dial = transport.dial.bind(transport)
+  transport.dial = (address, options) =>
+    connectPatiently((socket) => dial(address, { ...options, ...socket }))
+  return transport
 }

@@ -1,12 +1,55 @@
+/**
+ * Node gives up on an address of a name for good when it turns to the next one. These functions do
+ * not, and the lint rule `connect-patiently` requires one of them.
+ */
+import { connect, type NetConnectOpts, type Socket } from 'node:net'
 import { CONNECTION_ATTEMPT_MS } from './constants.ts'
+
+/** The head start of an address over the next one (RFC 8305, section 5). */
+const HEAD_START_MS = 250
 
 /** How long each address gets in the second round. TCP sends at least four SYNs in that time. */
 const SECOND_ATTEMPT_MS = 8_000
 
 /**
- * Runs a function that connects to a name with the given socket options. Node gives up on an
- * address for good when it turns to the next. If that has happened and no address has worked, the
- * function therefore runs once more with more time. Nothing has been sent until then.
+ * Opens a connection to the first address of a host that accepts it. Each address is tried
+ * until `signal` aborts or the kernel gives up. Later errors of the socket need no listener.
+ *
+ * @param options - with `isPaused`, Node reads nothing, so that other code can take the descriptor
+ */
+export async function openSocket(
+  target: NetConnectOpts,
+  options: { readonly signal?: AbortSignal | undefined; readonly isPaused?: boolean } = {},
+): Promise<Socket> {
+  const { signal, isPaused } = options
+  signal?.throwIfAborted()
+  const { promise, resolve, reject } = Promise.withResolvers<Socket>()
+  const pending = new Set<Socket>()
+  let opened: Socket | undefined
+  const start = (to: NetConnectOpts): void => {
+    const socket = connect({ ...to, autoSelectFamilyAttemptTimeout: HEAD_START_MS })
+    pending.add(isPaused ? socket.pause() : socket)
+    // An address that Node abandons gets a socket of its own, which has no such limit.
+    socket.on('connectionAttemptTimeout', (host) => start({ ...target, host }))
+    socket.on('connect', () => resolve(socket))
+    socket.on('error', (error) => pending.delete(socket) && pending.size === 0 && reject(error))
+  }
+  const abort = (): void => reject(signal?.reason)
+  start(target)
+  signal?.addEventListener('abort', abort)
+  try {
+    opened = await promise
+    return opened
+  } finally {
+    signal?.removeEventListener('abort', abort)
+    for (const socket of pending) if (socket !== opened) socket.destroy()
+  }
+}
+
+/**
+ * Runs a function that opens its own socket with the given options, such as an HTTP request. If an
+ * address has timed out and no other has worked, the function runs once more with more time.
+ * Nothing has been sent until then.
  *
  * @param attempt - rejects with the socket's error, or with an error whose `cause` that is
  */

@@ -66,7 +66,7 @@ export const PLACE_BESIDE_MAX = 8
 
 /**
  * How long a connection to one of a name's addresses may take before the next address is tried.
- * Node's default of 250 ms fails on a slow path, and after one lost SYN, which is sent again after
+ * Node's default of 500 ms fails on a slow path, and after one lost SYN, which is sent again after
  * a second. A longer time would delay each connection on a LAN whose IPv6 leads nowhere.
  */
 export const CONNECTION_ATTEMPT_MS = 1_500

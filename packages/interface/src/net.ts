@@ -10,7 +10,7 @@ import { type AddressInfo, BlockList, isIP, type Server } from 'node:net'
 import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os'
 import { parseIpv4 } from './ipv4.ts'
 
-export { connectPatiently } from './connect-patiently.ts'
+export { connectPatiently, openSocket } from './connect-patiently.ts'
 export {
   ConnectionFailures,
   type ConnectionFailuresDeps,

@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
 import type { AbortOptions } from '@mycelium/interface'
 import { checkReleasedOptions, type Shape } from '@mycelium/interface/arguments'
+import { connectPatiently } from '@mycelium/interface/net'
 import { ANSWER_BYTES_MAX } from './constants.ts'
 import { type KubernetesObject, pathOf } from './core/objects.ts'
 import { KubernetesRefusedError, KubernetesUnreachableError, statusOf } from './errors.ts'
@@ -166,10 +167,18 @@ class HttpsClient implements KubernetesClient {
       // Without a length, Node would send the body of a DELETE in a form that servers do not read.
       ...(body && { 'content-type': type, 'content-length': Buffer.byteLength(text) }),
     }
-    const sent = request(server + path, { method, headers, signal, agent: this.#agent })
-    sent.on('error', () => {}) // after the response has begun, it carries the error
-    sent.setTimeout(SILENCE_MS_MAX, () => sent.destroy(new Error('the connection timed out')))
-    const [answer] = (await once(sent.end(text), 'response')) as [IncomingMessage]
+    const [answer] = await connectPatiently(async (socket) => {
+      const sent = request(server + path, {
+        method,
+        headers,
+        signal,
+        agent: this.#agent,
+        ...socket,
+      })
+      sent.on('error', () => {}) // after the response has begun, it carries the error
+      sent.setTimeout(SILENCE_MS_MAX, () => sent.destroy(new Error('the connection timed out')))
+      return (await once(sent.end(text), 'response')) as [IncomingMessage]
+    })
     const { statusCode = 0 } = answer
     if (statusCode < 300) return answer
     throw new KubernetesRefusedError(statusCode, refusalIn(await readWhole(answer)))

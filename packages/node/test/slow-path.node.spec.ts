@@ -44,3 +44,35 @@ it.skipIf(NO_SLOW_PATH)(
   },
   300_000,
 )
+
+/** For each module, code that connects to `name` and `port`. `it` has the module's exports. */
+const CALLS: Record<string, string> = {
+  'rhizomorph/src/tls-sockets': 'it.dialTls({ host: name, port }, {}, () => {}, signal)',
+  'rhizomorph/src/web-sockets': `it.dialWebSocket('ws://' + host, signal)`,
+  'fabric/src/dial-protocol': `it.dialProtocol({ host: name, port, protocol: '/a', signal })`,
+  'fabric/test/kit/hosts': `it.newFabric().then(async (fabric) => {
+    await fabric.start()
+    const Multiaddr = fabric.libp2p.getMultiaddrs()[0].constructor
+    const address = new Multiaddr('/dns/' + name + '/tcp/' + port)
+    return fabric.libp2p.dial(address).finally(() => fabric.stop())
+  })`,
+  'lan/src/component/edge/port-probe': 'it.isPortOpen({ host: name, port }, signal)',
+  'spores/src/discovery/probe': `it.probe({ kind: 'http', url: 'http://' + host }, signal)`,
+}
+
+it.skipIf(NO_SLOW_PATH).each(Object.entries(CALLS))(
+  `%s outlasts two lost SYNs${NO_SLOW_PATH}`,
+  (path, call) => {
+    const output = runOnSlowPath(
+      `
+    const it = await import('${new URL(`../../${path}.ts`, import.meta.url).href}')
+    const [name, { port }, { signal }] = ['far.test', server.address(), new AbortController()]
+    server.on('connection', () => (console.log('accepted'), process.exit()))
+    await ${call}.catch(({ message }) => console.log(message))
+    await (await import('node:events')).once(server.unref(), 'connection')`,
+      2,
+    )
+    expect(output).toMatch(/^accepted$/m)
+  },
+  300_000,
+)

@@ -1,6 +1,6 @@
-import { connect, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { NodeId } from '@mycelium/interface'
+import { openSocket } from '@mycelium/interface/net'
 import { cutOff, joinStreams } from '@mycelium/interface/streams'
 
 /** The maximum number of relayed connections. Each holds a few buffers. */
@@ -12,7 +12,7 @@ export const RELAY_READY: Uint8Array = Uint8Array.of(1)
 interface Relay {
   readonly from: NodeId
   readonly to: NodeId
-  close(): void
+  readonly close: () => void
 }
 
 /**
@@ -36,12 +36,16 @@ export class LinkRelays {
     { from, to }: { readonly from: NodeId; readonly to: NodeId },
     address: { readonly host: string; readonly port: number },
   ): void {
-    const far: Socket = connect({ ...address, noDelay: true })
-    const relay: Relay = { from, to, close: () => [near, far].forEach(cutOff) }
+    const [ends, closed] = [[near], new AbortController()]
+    const relay: Relay = { from, to, close: () => ends.forEach(cutOff) }
     this.#relays.add(relay)
-    for (const end of [near, far]) end.once('close', () => this.#relays.delete(relay))
-    far.once('connect', () => near.write(RELAY_READY))
-    joinStreams(near, far)
+    // The far end does not outlast the near one.
+    near.on('error', () => {}).once('close', () => (this.#relays.delete(relay), closed.abort()))
+    openSocket({ ...address, noDelay: true }, closed).then((far) => {
+      ends.push(far)
+      near.write(RELAY_READY)
+      joinStreams(near, far)
+    }, relay.close)
   }
 
   /** Closes the relayed connections from or to `node`, or all if it is omitted. */

@@ -1,14 +1,9 @@
 /** Creates TLS 1.3 servers and client connections, with the addon or with `node:tls`. */
 import { constants } from 'node:crypto'
-import { once } from 'node:events'
-import {
-  connect as connectTcp,
-  createServer as createTcpServer,
-  type Server,
-  type Socket,
-} from 'node:net'
+import { createServer as createTcpServer, type Server, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { connect, createServer, type SecureContextOptions, type TLSSocket } from 'node:tls'
+import { openSocket } from '@mycelium/interface/net'
 import { loadLinksAddon } from './addon.ts'
 import { ownCiphers } from './ciphers.ts'
 import { EXPORTER_LABEL } from './link-proof.ts'
@@ -192,14 +187,13 @@ export async function dialTls(
 ): Promise<LinkSocket> {
   signal.throwIfAborted()
   if ('socket' in target) return await dialNode(target.socket, init, check, signal)
-  const tcp = connectTcp({ ...target, noDelay: true })
-  tcp.pause() // only TLS may read from it
+  // A TLS context costs more than a refused connection, so a dead peer must not cause one.
+  const tcp = await openSocket({ ...target, noDelay: true }, { signal, isPaused: true })
   let link: NativeSocket | undefined
   const abort = (): void => void (link ?? tcp).destroy(signal.reason as Error)
   signal.addEventListener('abort', abort)
   try {
-    // A TLS context costs more than a refused connection, so a dead peer must not cause one.
-    await once(tcp, 'connect')
+    signal.throwIfAborted()
     const native = nativeInitOf(init)
     if (native === undefined) return await dialNode(tcp, init, check, signal)
     link = new NativeSocket(tcp, { ...native, isServer: false })

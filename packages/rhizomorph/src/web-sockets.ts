@@ -1,4 +1,5 @@
 import { Duplex } from 'node:stream'
+import { connectPatiently } from '@mycelium/interface/net'
 import { WebSocket } from 'ws'
 
 /** The HTTP path for WebSocket links, which a proxy must forward. */
@@ -55,9 +56,14 @@ export class WebSocketStream extends Duplex {
  * status, or with the reason of `signal`.
  */
 export async function dialWebSocket(address: string, signal: AbortSignal): Promise<Duplex> {
+  return await connectPatiently((options) => dialOnce(address, options, signal))
+}
+
+async function dialOnce(address: string, options: object, signal: AbortSignal): Promise<Duplex> {
   signal.throwIfAborted()
   return await new Promise<Duplex>((resolve, reject) => {
     const socket = new WebSocket(`${address}${WEB_SOCKET_PATH}`, {
+      ...options,
       perMessageDeflate: false, // encrypted data does not compress
       maxPayload: WEB_SOCKET_MESSAGE_BYTES_MAX,
       // The outer TLS is not trusted with anything, because the link has its own TLS inside.

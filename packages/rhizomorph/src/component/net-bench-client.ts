@@ -3,8 +3,9 @@
  * plain TCP connection for comparison.
  */
 import { once } from 'node:events'
-import { connect } from 'node:net'
+import { addAbortSignal } from 'node:stream'
 import type { BulkChannel, BulkChannelProvider, NodeId, Random } from '@mycelium/interface'
+import { openSocket } from '@mycelium/interface/net'
 import type { LinkedChannel } from '../linked-channel.ts'
 import type { NodeChannels } from '../node-types.ts'
 import { NetBenchError } from './errors.ts'
@@ -135,12 +136,13 @@ async function measurePlain(
   const port = asNumber(await client.ask(Uint8Array.of(LISTEN, ...nonce)))
   if (port === 0) throw new NetBenchError('the node is busy with other benchmarks')
   const begunAt = performance.now()
-  const socket = connect({ host: address, port, noDelay: true, signal: init.signal })
-  const failed = once(socket, 'error').then(([error]) => {
-    throw new NetBenchError('the plain connection broke', { cause: error })
-  })
+  const fail = (cause: unknown): never => {
+    throw new NetBenchError('the plain connection broke', { cause })
+  }
+  const socket = await openSocket({ host: address, port, noDelay: true }, init).catch(fail)
+  if (init.signal) addAbortSignal(init.signal, socket)
+  const failed = once(socket, 'error').then(([error]) => fail(error))
   failed.catch(() => {}) // handled below if it happens during a wait
-  await Promise.race([once(socket, 'connect'), failed])
   // Its handshake is one round trip.
   const roundTripMs = performance.now() - begunAt
   socket.write(nonce)

@@ -2,13 +2,13 @@
  * Tests with new connections whether members reach each other's ports. Established connections
  * prove nothing, because a firewall that is enabled later lets them continue.
  */
-import { connect, createServer, type Server } from 'node:net'
+import { createServer, type Server } from 'node:net'
 import { codeOf } from '@mycelium/component'
 import type { PortUse } from '@mycelium/component/core'
 import { PeerRequest, type PeerRequestDeps } from '@mycelium/component/peers'
 import { type NodeId, TransportRefusedError, TransportUnreachableError } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
-import { dialableHosts, listenOnHosts } from '@mycelium/interface/net'
+import { dialableHosts, listenOnHosts, openSocket } from '@mycelium/interface/net'
 import { Serial } from '@mycelium/interface/serial'
 import * as z from 'zod'
 import { LINKS_MAX } from '../core/session-constants.ts'
@@ -150,18 +150,13 @@ async function listenIfFree(hosts: readonly string[], port: number): Promise<Ser
 
 /** Opens a connection and closes it without sending data. Resolves to the host. */
 async function knock(host: string, port: number): Promise<string> {
-  const socket = connect({ host, port, timeout: CONNECT_MS })
-  const late = Object.assign(new Error('no answer'), { code: 'ETIMEDOUT' })
-  try {
-    await new Promise((resolve, reject) => {
-      socket.once('connect', resolve).on('error', reject)
-      // One more turn of I/O tells a process that was paused from a connection that failed.
-      socket.once('timeout', () => setImmediate(reject, late))
-    })
-    return host
-  } finally {
-    socket.destroy()
-  }
+  const late = new AbortController()
+  const error = Object.assign(new Error('no answer'), { code: 'ETIMEDOUT' })
+  // One more turn of I/O tells a process that was paused from a connection that failed.
+  using _ = setTimeout(() => setImmediate(() => late.abort(error)), CONNECT_MS)
+  const socket = await openSocket({ host, port }, late)
+  socket.destroy()
+  return host
 }
 
 function failureOf(error: unknown): string {

@@ -1,8 +1,8 @@
 /** Runs one health probe over HTTP, over TCP or as a command. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import type { IncomingMessage } from 'node:http'
-import { connect } from 'node:net'
+import type { IncomingMessage, RequestOptions } from 'node:http'
+import { connectPatiently, openSocket } from '@mycelium/interface/net'
 import type { ProbeTarget } from './probe-config.ts'
 
 /** How much of a response's body is read. A longer body counts as complete. */
@@ -14,9 +14,11 @@ export async function probe(target: ProbeTarget, signal: AbortSignal): Promise<v
   try {
     switch (target.kind) {
       case 'http':
-        return await probeHttp(target.url, signal)
-      case 'tcp':
-        return await probeTcp(target, signal)
+        return await connectPatiently((socket) => probeHttp(target.url, { ...socket, signal }))
+      case 'tcp': {
+        const socket = await openSocket({ host: target.host, port: target.port }, { signal })
+        return void socket.destroy()
+      }
       case 'command':
         return await probeCommand(target, signal)
     }
@@ -25,10 +27,10 @@ export async function probe(target: ProbeTarget, signal: AbortSignal): Promise<v
   }
 }
 
-async function probeHttp(url: string, signal: AbortSignal): Promise<void> {
+async function probeHttp(url: string, options: RequestOptions): Promise<void> {
   const { get } = await (url.startsWith('https:') ? import('node:https') : import('node:http'))
   // Each probe has its own connection, so that it also tests that the service accepts one.
-  const request = get(url, { agent: false, signal })
+  const request = get(url, { ...options, agent: false })
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       request.on('response', resolve).on('error', reject)
@@ -44,18 +46,6 @@ async function probeHttp(url: string, signal: AbortSignal): Promise<void> {
     if (statusCode < 200 || statusCode > 299) throw new Error(`the HTTP status is ${statusCode}`)
   } finally {
     request.destroy()
-  }
-}
-
-async function probeTcp(
-  { host, port }: ProbeTarget & { kind: 'tcp' },
-  signal: AbortSignal,
-): Promise<void> {
-  const socket = connect({ host, port })
-  try {
-    await once(socket, 'connect', { signal })
-  } finally {
-    socket.destroy()
   }
 }
 

@@ -1,6 +1,7 @@
-import { connect, isIPv6, type Socket } from 'node:net'
+import { isIPv6, type Socket } from 'node:net'
+import { addAbortSignal } from 'node:stream'
 import type { BulkChannelProvider, Clock, Logger, NodeId } from '@mycelium/interface'
-import { type ConnectionFailures, dialableHosts } from '@mycelium/interface/net'
+import { type ConnectionFailures, dialableHosts, openSocket } from '@mycelium/interface/net'
 import { StorageClosedError } from '../errors.ts'
 import { decodeInvitation, type Invitation, LANE_OPEN_MS, LANE_PURPOSE } from './invitation.ts'
 import type { NativeThread } from './thread.ts'
@@ -123,9 +124,10 @@ export class OwnerLane {
     const invitation = decodeInvitation(first.value?.bytes ?? new Uint8Array())
     messages.next().then(() => lose('its channel has ended'), lose)
     const { hosts, port, key } = invitation
-    const sockets = this.#dial(dialableHosts(hosts), port, signal)
-    const hangUp = (): void => sockets.forEach((socket) => socket.destroy())
+    const dialing = new AbortController()
+    const hangUp = (): void => dialing.abort()
     atEnd(hangUp)
+    const sockets = this.#dial(dialableHosts(hosts), port, dialing.signal)
     const name = thread.adopt(
       await firstAdmitted(sockets, invitation),
       (own, fd) => thread.loop.addOwnerLane(own, fd, key),
@@ -140,22 +142,26 @@ export class OwnerLane {
     atEnd(() => thread.remove(name))
   }
 
-  /** Connects to all hosts. It records a failure if the attempt ends and none has accepted. */
-  #dial(hosts: readonly string[], port: number, signal: AbortSignal): Socket[] {
+  /** Connects to all hosts until `signal` aborts, and records a failure if none has accepted. */
+  #dial(hosts: readonly string[], port: number, signal: AbortSignal): Promise<Socket>[] {
     const [{ laneFailures }, { node }] = [this.#deps, this.#init]
     const addresses = hosts.map((host) => `${isIPv6(host) ? `[${host}]` : host}:${port}`)
     const failed = (): void => laneFailures?.failed({ node, port, addresses })
     signal.addEventListener('abort', failed)
-    return hosts.map((host) =>
-      connect({ host, port, noDelay: true }).once('data', () => {
+    return hosts.map(async (host) => {
+      const socket = await openSocket({ host, port, noDelay: true }, { signal })
+      return addAbortSignal(signal, socket).once('data', () => {
         signal.removeEventListener('abort', failed)
         laneFailures?.clear(node)
-      }),
-    )
+      })
+    })
   }
 }
 
-function firstAdmitted(sockets: readonly Socket[], { ticket }: Invitation): Promise<Socket> {
+function firstAdmitted(
+  sockets: readonly Promise<Socket>[],
+  { ticket }: Invitation,
+): Promise<Socket> {
   const knock = (socket: Socket): Promise<Socket> =>
     new Promise((resolve, reject) => {
       socket.on('error', reject)
@@ -163,7 +169,7 @@ function firstAdmitted(sockets: readonly Socket[], { ticket }: Invitation): Prom
       socket.once('data', () => resolve(socket))
       socket.write(ticket)
     })
-  return Promise.any(sockets.map(knock)).catch((cause: unknown) => {
+  return Promise.any(sockets.map((one) => one.then(knock))).catch((cause: unknown) => {
     throw new Error((cause as AggregateError).errors.join('; '), { cause })
   })
 }

@@ -1,8 +1,6 @@
 /** `mycelium recover` gives an empty data directory the identity and state of a lost network. */
-import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
-import { connect } from 'node:net'
 import { join } from 'node:path'
 import {
   AlreadyRunningError,
@@ -19,6 +17,7 @@ import {
 } from '@mycelium/component'
 import { type CommandContext, pathsOf } from '@mycelium/component/cli'
 import { BackupNotEmptyError } from '@mycelium/identity'
+import { openSocket } from '@mycelium/interface/net'
 import { STATE_COMMANDS } from '@mycelium/spores/component'
 import { renderMoment } from '../../core/moment.ts'
 import { withoutFuture } from '../schedule.ts'
@@ -30,7 +29,7 @@ import { hasDisk, keyOf, type Manifest, parseManifest } from '../manifest.ts'
 import { MEMBERSHIP_NODES_MIN } from '../policies.ts'
 import { type Action, choiceOf, loginOf, passphraseOf, targetOf } from './client.ts'
 
-const CONNECT_MS_MAX = 2_000
+const CONNECT_MS_MAX = 5_000
 /** Ends the name of the file that marks a restored identity as ours, until the handover exists. */
 const BEGUN_SUFFIX = '.begun'
 /** The settings that a machine has by itself, or that name its own hardware. */
@@ -146,14 +145,11 @@ async function checkSilent({ members }: Manifest<'network'>, signal: AbortSignal
       const [, host, port] =
         /^\/(?:ip[46]|dns[46]?)\/([^/]+)\/tcp\/(\d+)(?!.*p2p-circuit)/.exec(address) ?? []
       if (host === undefined) return []
-      const socket = connect({ host, port: Number(port) })
       const until = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_MS_MAX)])
-      const isOpen = await once(socket, 'connect', { signal: until }).then(
-        () => true,
-        () => false,
+      return await openSocket({ host, port: Number(port) }, { signal: until }).then(
+        (socket) => (socket.destroy(), [`${name} at ${host} port ${port}`]),
+        () => [],
       )
-      socket.on('error', () => {}).destroy()
-      return isOpen ? [`${name} at ${host} port ${port}`] : []
     }),
   )
   const [answering] = (await Promise.all(probes)).flat()

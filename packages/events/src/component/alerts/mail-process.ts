@@ -3,6 +3,7 @@ import { json } from 'node:stream/consumers'
 import { EXIT_FAILED, EXIT_OK } from '@mycelium/component'
 import { type CommandContext, inOneLine } from '@mycelium/component/cli'
 import { messageOf } from '@mycelium/interface/errors'
+import { openSocket } from '@mycelium/interface/net'
 import { createTransport } from 'nodemailer'
 import { DELIVERY_MS_MAX } from '../../constants.ts'
 import type { AlertMessage } from '../../core/alert-message.ts'
@@ -39,11 +40,15 @@ export async function sendMail(context: Pick<CommandContext, 'print'>): Promise<
 async function submit({ target: { url, login, to = [], from }, message }: Mail): Promise<void> {
   const { protocol, hostname, port } = new URL(url)
   const secure = protocol === 'smtps:'
-  const transport = createTransport({
+  const server = {
     host: hostname.replace(/^\[(.*)]$/, '$1'),
     port: Number(port) || (secure ? PORTS.implicitTls : PORTS.startTls),
+  }
+  const transport = createTransport({
+    ...server,
     secure,
-    // These end the process even if its daemon has died.
+    // These timeouts end the process even if its daemon has died.
+    connection: await openSocket(server, { signal: AbortSignal.timeout(DELIVERY_MS_MAX) }),
     connectionTimeout: DELIVERY_MS_MAX,
     socketTimeout: DELIVERY_MS_MAX,
     // A password never travels in plaintext.

@@ -1,6 +1,5 @@
-import { once } from 'node:events'
-import { connect } from 'node:net'
 import type { Clock } from '@mycelium/interface'
+import { openSocket } from '@mycelium/interface/net'
 import { pause, withTimeout } from '@mycelium/interface/system'
 
 /** The timeout of a connection. It allows for two lost SYNs. */
@@ -17,10 +16,9 @@ interface Target {
 
 /** Resolves to true if the port accepts a TCP connection. It sends no data. */
 export async function isPortOpen({ host, port }: Target, signal?: AbortSignal): Promise<boolean> {
-  const socket = connect(port, host)
-  const isOpen = await once(socket, 'connect', { signal }).then(Boolean, () => false)
-  socket.destroy()
-  return isOpen
+  const socket = await openSocket({ host, port }, { signal }).catch(() => undefined)
+  socket?.destroy()
+  return socket !== undefined
 }
 
 /** Connects to a public port of the edge as a client does, and so finds what blocks clients. */

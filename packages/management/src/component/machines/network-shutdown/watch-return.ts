@@ -1,10 +1,10 @@
 /** Lets a node without a daemon notice that another one has started again. */
 import { once } from 'node:events'
-import { connect } from 'node:net'
+import { openSocket } from '@mycelium/interface/net'
 import { pause } from '@mycelium/interface/system'
 
 const POLL_INTERVAL_MS = 250
-const CONNECT_MS_MAX = 2_000
+const CONNECT_MS_MAX = 5_000
 /** A direct TCP address. That of a relay has more parts, and says nothing about the node. */
 const DIRECT = /^\/(?:ip|dns)[46]?\/([^/]+)\/tcp\/(\d+)(?:\/p2p\/\w+)?$/
 
@@ -37,15 +37,12 @@ async function probe(
   port: number,
   end: AbortSignal,
 ): Promise<'open' | 'closed' | 'silent'> {
-  const socket = connect({ host, port, timeout: CONNECT_MS_MAX })
-  const late = new Error('no answer')
-  socket.once('timeout', () => socket.destroy(late))
+  const signal = AbortSignal.any([end, AbortSignal.timeout(CONNECT_MS_MAX)])
   try {
-    await once(socket, 'connect', { signal: end })
+    const socket = await openSocket({ host, port }, { signal })
+    socket.destroy()
     return 'open'
-  } catch (error) {
-    return error === late ? 'silent' : 'closed'
-  } finally {
-    socket.on('error', () => {}).destroy()
+  } catch {
+    return signal.aborted ? 'silent' : 'closed'
   }
 }
