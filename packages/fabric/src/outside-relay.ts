@@ -22,7 +22,7 @@ const OUTSIDE_PROTOCOL = '/mycelium/outside-relay/1.0'
 /** Beyond this, libp2p closes connections, first those without a reservation. */
 const CONNECTIONS_MAX = 512
 /** The share of the pending handshakes that callers through an outside relay may take. */
-export const PENDING_RELAYED_MAX: number = PENDING_INBOUND_MAX / 4
+const PENDING_RELAYED_MAX = PENDING_INBOUND_MAX / 4
 
 /** Returns true unless the connection leads to an outside relay. */
 export function isOfMember({ encryption }: Connection): boolean {

@@ -1,9 +1,10 @@
-import { RELAY_V2_HOP_CODEC, RELAY_V2_STOP_CODEC } from '@libp2p/circuit-relay-v2'
+import { once } from 'node:events'
+import { RELAY_V2_HOP_CODEC } from '@libp2p/circuit-relay-v2'
 import { peerIdFromPrivateKey, peerIdFromString } from '@libp2p/peer-id'
 import type { NodeId } from '@mycelium/interface'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { PENDING_INBOUND_MAX } from '../src/constants.ts'
 import { type Fabric, type FabricInit, startOutsideRelay } from '../src/index.ts'
-import { PENDING_RELAYED_MAX, refuseOutsideStreams } from '../src/outside-relay.ts'
 import { ElasticClock, isUp, newFabric, newKey, whenever } from './kit/hosts.ts'
 
 const PATIENCE = { timeout: 60_000, interval: 20 }
@@ -96,24 +97,27 @@ it('answers no protocol on the connection to a relay', async () => {
   expect(answered).toEqual([])
 })
 
-it('leaves most pending handshakes to callers that do not come through the relay', async () => {
-  const { known, hidden } = await startRelayed()
-  const [outside] = hidden.libp2p.getConnections(peerIdFromString(known.peer))
-  const handshakes = Promise.withResolvers<void>()
-  const handshake = vi.fn(() => handshakes.promise)
-  const handle = vi.fn<(protocol: unknown, handler: unknown) => Promise<void>>()
-  const registrar = { handle }
-  refuseOutsideStreams(registrar, () => true)
-  await registrar.handle(RELAY_V2_STOP_CODEC, handshake)
-  const guarded = handle.mock.calls[0]?.[1] as Handler
-  const abort = vi.fn<(error: Error) => void>()
-  const calls = Array.from({ length: PENDING_RELAYED_MAX + 1 }, () => guarded({ abort }, outside))
-  calls.push(guarded({ abort }, { encryption: 'of a member' }))
-  expect(abort).toHaveBeenCalledOnce()
-  handshakes.resolve()
-  await Promise.all(calls)
-  await guarded({ abort }, outside)
-  expect(handshake).toHaveBeenCalledTimes(PENDING_RELAYED_MAX + 2)
+it('lets a member on the LAN connect while slow callers take all they can of a relay', async () => {
+  const { known, hidden, direct, relayed } = await startRelayed()
+  const [slow, member, later] = await Promise.all([start(), start(), start()])
+  slow.useOutsideRelay?.(known)
+  const relay = peerIdFromString(known.peer)
+  const toRelay = await vi.waitUntil(() => slow.libp2p.getConnections(relay)[0], PATIENCE)
+  const id = hidden.libp2p.peerId.toMultihash().bytes
+  // This is the HopMessage CONNECT of circuit relay v2. No handshake follows it.
+  const request = [0x08, 1, 0x12, id.length + 2, 0x0a, id.length, ...id]
+  const call = async () => {
+    const stream = await toRelay.newStream(RELAY_V2_HOP_CODEC, { maxOutboundStreams: Infinity })
+    stream.send(Uint8Array.of(request.length, ...request))
+    await once(stream, 'message')
+    return stream
+  }
+  const streams = await Promise.all(Array.from({ length: PENDING_INBOUND_MAX }, call))
+  await member.dialAddress?.(direct)
+  expect(member.peers).toMatchObject([{ peer: hidden.nodeId, isRelayed: false }])
+  for (const stream of streams) stream.abort(new Error('the caller gives up'))
+  await vi.waitFor(() => later.dialAddress?.(relayed), PATIENCE)
+  expect(later.peers).toMatchObject([{ peer: hidden.nodeId, isRelayed: true }])
 })
 
 type Handler = (stream: object, connection: unknown) => unknown

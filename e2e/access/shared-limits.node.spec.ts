@@ -1,20 +1,35 @@
 /** Lets one namespace take all that it can of everything that is shared. */
-import type { Actor } from '@mycelium/component'
+import { readFileSync } from 'node:fs'
+import { type Actor, askCommand } from '@mycelium/component'
+import { pathsOf } from '@mycelium/component/cli'
 import { NAMESPACES_PREFIX, namespaceStore } from '@mycelium/component/records'
 import { useBundleAsProgram } from '@mycelium/test-support/own-program'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
-import { localCall } from '../../src/component/call.ts'
-import { createRecord } from '../../src/component/project-ca.ts'
-import { contextOf } from '../../src/component/running.ts'
-import { type ProjectRecord, ProjectStore } from '../../src/component/store.ts'
-import { withTurn } from '../../src/component/updates/turn.ts'
-import { SHARE_LIMITS } from '../../src/core/fair-share.ts'
-import { newChange } from '../../src/core/updates/guarded-change.ts'
-import { CANNOT_FETCH, GitKit, NEEDS, shopWith } from './git/git-kit.ts'
-import { name, ProjectsKit, useSharedState } from './projects-kit.ts'
-import { UpdatesKit, windowIn } from './updates/updates-kit.ts'
+import { CHANGES_BURST } from '../../packages/component/src/host/refusal-audit.ts'
+import { localCall } from '../../packages/compose/src/component/call.ts'
+import { createRecord } from '../../packages/compose/src/component/project-ca.ts'
+import { contextOf } from '../../packages/compose/src/component/running.ts'
+import { type ProjectRecord, ProjectStore } from '../../packages/compose/src/component/store.ts'
+import { withTurn } from '../../packages/compose/src/component/updates/turn.ts'
+import { SHARE_LIMITS } from '../../packages/compose/src/core/fair-share.ts'
+import { newChange } from '../../packages/compose/src/core/updates/guarded-change.ts'
+import {
+  CANNOT_FETCH,
+  GitKit,
+  NEEDS,
+  shopWith,
+} from '../../packages/compose/test/component/git/git-kit.ts'
+import {
+  name,
+  ProjectsKit,
+  useSharedState,
+} from '../../packages/compose/test/component/projects-kit.ts'
+import { UpdatesKit, windowIn } from '../../packages/compose/test/component/updates/updates-kit.ts'
+import { must, mycelium, Place } from '../../packages/node/test/commands-kit.ts'
+import { PATIENCE } from '../../packages/node/test/volumes-kit.ts'
+import { ECHO } from '../../packages/tasks/test/kit/wasm.ts'
 
-vi.setConfig({ testTimeout: 300_000 })
+vi.setConfig({ testTimeout: 600_000 })
 useSharedState()
 beforeAll(useBundleAsProgram)
 
@@ -40,7 +55,21 @@ async function addNeighbor(kit: UpdatesKit, fields: Partial<ProjectRecord>): Pro
   await (await storeWithNamespace(kit)).create({ ...record, ...fields }, {})
 }
 
-const CASES: Record<keyof typeof SHARE_LIMITS, () => Promise<void>> = {
+/** Starts a daemon with the namespace `eves`. `run` runs a command as its owner. */
+async function startGarden(place: Place) {
+  const wordsOf = (line: string) => [...line.split(' '), '--data-dir', place.path('node')]
+  const run = (line: string) => must(...wordsOf(line))
+  await run('init --name garden')
+  await place.start('node', { vms: false, accessPort: 0 })
+  await run('status --wait')
+  await run('namespace create eves')
+  return { run, attempt: (line: string) => mycelium(...wordsOf(line)) }
+}
+
+/** The last two have budgets of their own. The test of the edge's budget is in `fabric`. */
+type Shared = keyof typeof SHARE_LIMITS | 'auditEntries' | 'taskBytes'
+
+const CASES: Record<Shared, () => Promise<void>> = {
   async checkouts() {
     const [kit, silent] = [await GitKit.start(), await GitKit.start()]
     silent.server.intercept = () => {}
@@ -77,6 +106,38 @@ const CASES: Record<keyof typeof SHARE_LIMITS, () => Promise<void>> = {
     await addNeighbor(kit, { guarded: { ...newChange('endless', candidate, Date.now()) } })
     kit.publish(1)
     expect(await kit.window()).toEqual([UPDATED])
+  },
+
+  async auditEntries() {
+    await using place = new Place()
+    const { run } = await startGarden(place)
+    await run('person add eve --grant eves=admin')
+    await must('login', '--token-file', place.put('token', await run('person invite eve')))
+    const { socket } = pathsOf({ loginContext: 'garden' })
+    const ask = () => askCommand(socket, 'key.remove', { name: 'eve/none' }, { silenceMs: 60_000 })
+    for (let count = 0; count < CHANGES_BURST + 100; count++)
+      await expect(ask()).rejects.toThrow('eve/none')
+    await run('person add ann --grant default=read')
+    // Without a budget, the flood would have pushed the owner's first entry out of this many.
+    const log = await run(`audit show --last ${CHANGES_BURST + 50}`)
+    expect(log.match(/command:(?:person-add|key-remove)/g)?.length).toBeGreaterThan(CHANGES_BURST)
+    expect(log).toMatch(/person-add .*name=eve[^]*person-add .*name=ann/)
+  },
+
+  async taskBytes() {
+    await using place = new Place()
+    const { run, attempt } = await startGarden(place)
+    const worker = ['--data-dir', place.path('worker')]
+    await must('join', '--token-file', place.put('token', await run('token create')), ...worker)
+    await place.start('worker', { vms: false, taskThreads: 1, taskMemoryMebibytes: 1 })
+    const lineOf = (input: string | Uint8Array) =>
+      `task run ${place.put('echo.wasm', ECHO)} --memory 1 --input ${place.put('input', input)}`
+    await vi.waitFor(() => run(lineOf('ready')), PATIENCE)
+    const greedy = await attempt(`${lineOf(new Uint8Array(16 * 2 ** 20))} --namespace eves`)
+    expect(greedy.stderr).toContain('pages of memory')
+    const result = place.path('result')
+    await run(`${lineOf('served')} --result ${result}`)
+    expect(readFileSync(result, 'utf8')).toBe('served')
   },
 }
 
