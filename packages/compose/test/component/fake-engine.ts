@@ -72,6 +72,8 @@ export class StandInEngine {
   /** Is called with each run of Compose. It may delay it, or return its error. */
   onCompose: (words: readonly string[]) => Promise<string | undefined> | string | undefined = () =>
     undefined
+  /** Reads an archive that is loaded, and returns what `loaded` keeps of it. */
+  readArchive: (archive: IncomingMessage) => Promise<string> = text
   /** Returns the frames of a service's log. */
   logOf = (service: string | undefined, _query: URLSearchParams): Buffer =>
     frame(1, `${service} says hello\n`)
@@ -105,12 +107,18 @@ export class StandInEngine {
 
   async connect(): Promise<Duplex> {
     await this.#listening
+    const socket = this.dial()
+    await once(socket, 'connect')
+    return socket
+  }
+
+  /** Begins a connection. The engine must be listening already. */
+  dial(): Socket {
     const socket = connect({
       port: (this.#server.address() as AddressInfo).port,
       host: '127.0.0.1',
     })
     this.#sockets.add(socket.on('error', () => {}).setNoDelay())
-    await once(socket, 'connect')
     return socket
   }
 
@@ -156,7 +164,7 @@ export class StandInEngine {
     const url = (request.url ?? '').replaceAll('#', '%23')
     const { pathname, searchParams: query } = new URL(url, 'https://engine')
     const [, , kind = '', id = '', verb = ''] = pathname.split('/').map(decodeURIComponent)
-    const body = await text(request)
+    const body = await (id === 'load' ? this.readArchive : text)(request)
     const end = (answer: unknown, status = 200): void =>
       void response.writeHead(status).end(Buffer.isBuffer(answer) ? answer : JSON.stringify(answer))
     if (this.failure && kind !== '_ping') return end({ message: this.failure }, 500)
