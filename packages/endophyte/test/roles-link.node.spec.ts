@@ -2,7 +2,7 @@
 import { connect } from 'node:net'
 import { PAGE_BYTES } from '@mycelium/ram'
 import { describe, expect, it } from 'vitest'
-import type { LinkCable } from './link-cable.ts'
+import { LinkCable } from './link-cable.ts'
 import { PAGES } from './memory-machine.ts'
 import { makeRoleWorld, type RoleNode } from './role-kit.ts'
 
@@ -71,4 +71,47 @@ it('a standby takes over on lease release, without waiting for the link to break
   connect(world.server.socketPath).end(active.machine.lastWord).resume()
   await standby.until('the takeover', () => standby.told('takeover').length > 0)
   expect(standby.status).toContain('lost contact with the active host: its lease was released')
+})
+
+describe('a lossy link', () => {
+  it('costs no standby as long as each outage is shorter than the grace period', async () => {
+    const world = await makeRoleWorld()
+    world.graceMs = 600_000
+    world.config = { ttlMs: 60_000 }
+    const { active, cable } = await world.cabledPair()
+    const before = active.told('in-sync').length
+    for (let round = 0; round < 12; round++) {
+      await cable.cutAfter(1 + round * 1_777)
+      cable.mend()
+      await active.shows(2)
+    }
+    expect(active.told('in-sync').slice(before)).toEqual([])
+    world.checkOutput()
+  })
+
+  it.each([false, true])(
+    'does not keep a small, silent guest from its first copy, with a disk: %s',
+    async (hasDisk) => {
+      const world = await makeRoleWorld()
+      Object.assign(world, { hasDisk, hasInterval: false, graceMs: 1, config: { ttlMs: 60_000 } })
+      const standby = await world.standby('b')
+      const cable = new LinkCable(standby.channels.socketPath(standby.id))
+      world.cables.push(cable)
+      const active = await world.node('a', ['b'], `${world.folder}-of-a`)
+      await cable.listen(active.channels.socketPath(standby.id))
+      cable.cut()
+      await active.host.startActive()
+      await active.shows(PAGES)
+      active.machine.isSilent = true
+      // Each attempt gets further than the last, and its channel ends with the cut.
+      for (let bytes = 16; bytes < PAGES * PAGE_BYTES && active.inSync.length === 0; bytes *= 2) {
+        const cut = cable.cutAfter(bytes)
+        cable.mend()
+        await Promise.race([cut, active.protectedBy('b')])
+      }
+      void cable.cutAfter(Infinity)
+      cable.mend()
+      await active.protectedBy('b')
+    },
+  )
 })

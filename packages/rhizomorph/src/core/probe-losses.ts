@@ -7,20 +7,17 @@ const BRIEF_MS = 2_000
 
 /** Remembers how many probes in a row the path to a live machine has recently lost. */
 export class ProbeLosses {
-  #count = 0
-  #until: MonotonicMs = -Infinity
+  /** At index `n`, until when a loss of more than `n` probes is remembered. */
+  readonly #untils = Array<MonotonicMs>(LOSSES_MAX).fill(-Infinity)
   #downAt: MonotonicMs = Infinity
 
   countAt(now: MonotonicMs): number {
-    return now < this.#until ? this.#count : 0
+    return this.#untils.findLastIndex((until) => now < until) + 1
   }
 
   /** Reports that so many probes were lost before one was answered. */
   lost(probes: number, now: MonotonicMs): void {
-    const count = Math.min(probes, LOSSES_MAX)
-    if (count <= 0 || count < this.countAt(now)) return
-    this.#count = count
-    this.#until = now + KEPT_MS
+    if (probes > 0) this.#untils.fill(now + KEPT_MS, 0, probes)
   }
 
   foundDown(now: MonotonicMs): void {

@@ -129,3 +129,12 @@ test('a machine that is no longer heard elsewhere is not down while its kernel a
     expect(path.run(60_000)).toBeUndefined()
   }
 })
+
+test('a path that stays lossy raises no alarm when its worst loss is forgotten', () => {
+  const { random } = createWorld({ seed: 1 })
+  const path = new Path()
+  // An active host drops its standby after three probes.
+  path.detector = new ProbeDetector({ ...INIT, probes: 3, losses: path.losses })
+  path.delayMs = () => (random.below(10) === 0 ? undefined : 1)
+  expect(path.run(10 * 3_600_000)).toBeUndefined()
+})
