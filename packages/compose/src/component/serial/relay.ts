@@ -72,7 +72,8 @@ export class SerialRelay {
         this.#send(this.#stream.read(bytes, this.#deps.clock.now()))
         if (this.#stream.isFull) device.pause()
       })
-    for (; !signal.aborted; await pause(RETRY_MS, signal, this.#deps.clock)) {
+    while (!signal.aborted) {
+      this.#silentSeconds = 0
       const silent = new AbortController()
       const own = AbortSignal.any([signal, silent.signal])
       try {
@@ -81,6 +82,8 @@ export class SerialRelay {
       } catch (error) {
         this.problem = advisedOf(error)
       }
+      // A connection that was given up for its silence has waited long enough.
+      if (this.#silentSeconds < SILENT_SECONDS_MAX) await pause(RETRY_MS, signal, this.#deps.clock)
     }
     stopped.removeEventListener('abort', close)
     close()
@@ -93,7 +96,6 @@ export class SerialRelay {
     ended: AbortController,
   ): Promise<never> {
     const decoder = new FrameDecoder()
-    this.#silentSeconds = 0
     this.#waitSeconds = undefined
     this.#connection = connection
     this.#send([{ type: 'hello', client: this.#client }])

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { existsSync, mkdtempSync, readdirSync, readlinkSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createSystemClock } from '@mycelium/interface/system'
+import { createSystemClock, pause } from '@mycelium/interface/system'
 import { runCompiler } from '@mycelium/test-support/compiler'
 import { openPseudoTerminal } from '@mycelium/test-support/pseudo-terminal'
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
@@ -209,7 +209,7 @@ it('drops input that no program in the guest reads', async () => {
   await vi.waitUntil(() => (clock.advance(1_000), unreadOf(port) === 0), PATIENCE)
 })
 
-it('connects again within 7 s if the guest and another machine fall silent', async () => {
+it('connects again within 6.5 s if the guest and another machine fall silent', async () => {
   using device = await openPseudoTerminal()
   const [clock, end] = [new ManualClock(), new AbortController()]
   const connectedAt: number[] = []
@@ -222,12 +222,14 @@ it('connects again within 7 s if the guest and another machine fall silent', asy
     }
     await work({ write: () => void writeCount++, output: output() })
   }
-  const relay = new SerialRelay({ clock, connect, isPeerSilent: async () => true }, device.path)
+  // The fabric gives a peer this long to answer.
+  const isPeerSilent = () => pause(1_500, end.signal, clock).then(() => true)
+  const relay = new SerialRelay({ clock, connect, isPeerSilent }, device.path)
   const done = relay.run(end.signal)
   onTestFinished(() => (end.abort(), done))
   await vi.waitUntil(() => writeCount === 2, PATIENCE)
   device.send('a')
   await vi.waitUntil(() => writeCount === 3, PATIENCE)
   await vi.waitUntil(() => connectedAt.length > 1 || clock.skipToNextTimer(), PATIENCE)
-  expect(connectedAt[1]).toBeLessThanOrEqual(7_000)
+  expect(connectedAt[1]).toBeLessThanOrEqual(6_500)
 })
