@@ -132,7 +132,7 @@ const fromGit = z.lazy(() =>
 )
 /** `lines` repeats neither the warnings nor the lacks, of which each prevents a deploy. */
 const textPlan = z.lazy(() =>
-  z.object({ isNew: z.boolean(), lines, warnings: lines, lacks: lines }),
+  z.object({ isNew: z.boolean(), lines, warnings: lines, crowded: lines.optional(), lacks: lines }),
 )
 
 /** What a project with a card on the LAN takes. Its guest can reach everything there. */
@@ -288,6 +288,8 @@ export const PROJECT_COMMANDS = {
           .optional(),
         /** Warnings with remedies, such as why the guest runs more slowly than it could. */
         warnings: lines.optional(),
+        /** As in `vm.plan`. */
+        crowded: lines.optional(),
         /** As in `vm.plan`. Absent if the project already has a guest. */
         hashPauseMs: z.int().optional(),
         /** As in `vm.plan`, and also for a project that has a guest. */

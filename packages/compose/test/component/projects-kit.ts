@@ -92,6 +92,8 @@ export class ProjectsKit {
   /** What the guest has printed before its certificate. */
   readonly consoleLines: string[] = []
   lacks: string[] = []
+  /** The warnings of `vm.plan` about memory that other programs use. */
+  crowded: string[] | undefined
   peers = [{ peer: OTHER }]
   offers: KnownOffer[] = []
   /** If true, the directory also has what the component itself offers. */
@@ -309,7 +311,10 @@ export class ProjectsKit {
 
   #answer(command: keyof typeof BELOW, input: Record<string, unknown>): unknown {
     if (command === 'house.list') return this.lan
-    if (command === 'vm.plan') return { hosts: [this.self, OTHER], lacks: [...this.lacks] }
+    if (command === 'vm.plan') {
+      const { crowded } = this
+      return { hosts: [this.self, OTHER], lacks: [...this.lacks], crowded, warnings: crowded }
+    }
     if (command === 'vm.console') {
       const named = this.namedCertificate ?? this.engine.fingerprint
       return { lines: [...this.consoleLines, `guest: engine certificate sha256 ${named}`] }

@@ -16,6 +16,7 @@ import { SHARE_NAME } from '../shares/commands.ts'
 
 export interface ProjectOptions extends NodeOptions, PlacementRules {
   readonly plan?: true
+  readonly yes?: true
   readonly name?: string
   readonly namespace?: string
   readonly survive?: Survival
@@ -42,7 +43,6 @@ export interface ProjectOptions extends NodeOptions, PlacementRules {
 
 export interface DeployOptions extends ProjectOptions {
   readonly file?: readonly string[]
-  readonly yes?: true
   readonly profile?: readonly string[]
   readonly envFile?: readonly string[]
   readonly image?: string

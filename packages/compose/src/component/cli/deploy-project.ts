@@ -1,6 +1,7 @@
 /** The flow that `deploy` and `run` share: read, plan, confirm, deploy. */
 import { ConflictError, EXIT_FAILED, EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
 import {
+  acceptLosses,
   checkArgument,
   type CommandContext,
   confirm,
@@ -57,7 +58,9 @@ export async function planAndDeploy(
   const deployment = { ...wanted, defaults }
   const { isNew, hosts = [], changes = [], lacks = uncheckedLines(source, options) } = found ?? {}
   const warnings = [...said.warnings, ...(options.plan ? lacks : [])]
-  const lines = [...said.lines, ...joinedWarnings(warnings).map(warningLine)]
+  const crowded = options.plan ? [] : (found?.crowded ?? [])
+  const others = warnings.filter((one) => !crowded.includes(one))
+  const lines = [...said.lines, ...joinedWarnings(others).map(warningLine)]
   if (options.plan) {
     const plan = { kind: 'compose', ...facts, isNew, hosts, changes }
     const first = found ? '' : 'mycelium up, then '
@@ -71,16 +74,28 @@ export async function planAndDeploy(
   if (lacks.length > 0) throw new NotReadyError(lacks.join('; '))
   if (consent === 'if-new' && !isNew && changes.length > 0) throw differsError(source)
   const isAsked = consent === 'ask' && (isNew || changes.length > 0)
-  if (isAsked && !(await confirm('Continue?', context))) {
-    context.print('Nothing was done.')
-    return EXIT_FAILED
-  }
+  if (!(await acceptPlan({ isAsked, crowded }, options, context))) return EXIT_FAILED
   const done = await deployProject(deployment, call)
   const outcome = isNew ? 'created' : done.changes.length > 0 ? 'changed' : 'unchanged'
   context.result(DEPLOY_SCHEMA, { outcome, ...done, warnings }, () =>
     deployedLines(done.project, isNew === true).map((line) => context.typed(line)),
   )
   return done.project.state === 'degraded' ? EXIT_FAILED : EXIT_OK
+}
+
+/**
+ * Asks at most one question. Memory that other programs use is a loss, so a terminal gets that
+ * question even from a command that otherwise asks nothing.
+ */
+export async function acceptPlan(
+  { isAsked, crowded }: { readonly isAsked: boolean; readonly crowded: readonly string[] },
+  options: ProjectOptions,
+  context: CommandContext,
+): Promise<boolean> {
+  if (crowded.length > 0) return await acceptLosses(crowded, options, context)
+  if (!isAsked || (await confirm('Continue?', context))) return true
+  context.print('Nothing was done.')
+  return false
 }
 
 /** Returns the settings that the user gave explicitly. */

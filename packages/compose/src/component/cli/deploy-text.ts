@@ -2,7 +2,7 @@
 import { readdir, stat } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { EXIT_FAILED, EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
-import { type CommandContext, confirm, pathsOf, readBounded } from '@mycelium/component/cli'
+import { type CommandContext, pathsOf, readBounded } from '@mycelium/component/cli'
 import { decodeYaml } from '@mycelium/component/yaml'
 import { entriesAt } from '../../core/read/outline.ts'
 import { projectNameOf } from '../../core/project-name.ts'
@@ -15,7 +15,7 @@ import type { Result } from '../commands.ts'
 import { httpsWishOf } from './deploy-https.ts'
 import { warningLine } from './deploy-lines.ts'
 import type { ProjectOptions } from './deploy-options.ts'
-import { DEPLOY_SCHEMA, type Order, wishesOf } from './deploy-project.ts'
+import { acceptPlan, DEPLOY_SCHEMA, type Order, wishesOf } from './deploy-project.ts'
 
 /** Matches the entries of a directory that no service is expected to need. */
 const IGNORED = /^(?:\.env(?:\.\w+)?|\.git\w*|\.DS_Store|desktop\.ini|(?:README|LICENSE).*)$/
@@ -61,7 +61,9 @@ export async function confirmAndDeploy(
 ): Promise<number> {
   const { isNew, lacks, facts, ...said } = order.plan
   const warnings = [...said.warnings, ...(options.plan ? lacks : [])]
-  const shown = [...said.lines, ...warnings.map(warningLine)]
+  const crowded = options.plan ? [] : (said.crowded ?? [])
+  const others = warnings.filter((one) => !crowded.includes(one))
+  const shown = [...said.lines, ...others.map(warningLine)]
   const typed = (lines: readonly string[]) => () => lines.map((line) => context.typed(line))
   if (options.plan) {
     const plan = { kind: 'compose', ...facts, isNew, lines: said.lines }
@@ -75,10 +77,8 @@ export async function confirmAndDeploy(
     throw new UsageError(`--survive restart may lose data of ${facts.name}`, {
       remedy: 'give --yes',
     })
-  if (order.consent === 'ask' && !(await confirm('Continue?', context))) {
-    context.print('Nothing was done.')
-    return EXIT_FAILED
-  }
+  const isAsked = order.consent === 'ask'
+  if (!(await acceptPlan({ isAsked, crowded }, options, context))) return EXIT_FAILED
   const { lines, ...done } = await order.deploy()
   const outcome = isNew ? 'created' : done.changes.length > 0 ? 'changed' : 'unchanged'
   context.result(DEPLOY_SCHEMA, { outcome, ...done, warnings }, typed(lines))

@@ -16,7 +16,7 @@ export const addDeploy: AddCommand = (program, act) => {
     .argument('[path]', 'file or directory; with --plan also an image (default: current directory)')
     .option(
       '-f, --file <file>',
-      'deploy this file without asking; repeat to merge files; - for standard input',
+      'deploy this file without confirming its plan; repeat to merge files; - for standard input',
       repeated,
     )
     .addOption(yesOption())

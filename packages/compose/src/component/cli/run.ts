@@ -1,4 +1,4 @@
-import { type AddCommand, mebibytes, repeated } from '@mycelium/component/cli'
+import { type AddCommand, mebibytes, repeated, yesOption } from '@mycelium/component/cli'
 import { InvalidArgumentError, Option } from 'commander'
 import { addProjectOptions } from './deploy-options.ts'
 import { DOCKER_OPTIONS } from './run-docker-options.ts'
@@ -36,6 +36,7 @@ export const addRun: AddCommand = (program, act) => {
     run.addOption(new Option(flags).argParser(repeated).hideHelp())
   for (const flags of ['-d, --detach', '--rm']) run.addOption(new Option(flags).hideHelp())
   run.option('--replace', 'replace the project of the same name and keep its volumes')
+  run.addOption(yesOption('do not ask at a terminal'))
   addProjectOptions(run).action(
     act(async (options: RunOptions, context) => {
       const { runImage } = await import('./run-action.ts')

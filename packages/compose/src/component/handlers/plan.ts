@@ -30,7 +30,7 @@ import { type SerialSurvey, surveySerial } from '../serial/plan.ts'
 import { similarWarnings } from '../similar-projects.ts'
 import type { ProjectRecord } from '../store.ts'
 import { admitBeyond, admitLoopback, namespaceLacks, namespaceOfNew } from './plan-namespace.ts'
-import { surveyRoom } from './plan-room.ts'
+import { surveyGrowth, surveyRoom } from './plan-room.ts'
 import { type SharesSurvey, surveyShares } from './plan-shares.ts'
 
 /** The host name of a project that has no LAN address. */
@@ -85,6 +85,7 @@ export async function plan(
     noWayOut,
     changes,
     warnings,
+    crowded,
     hashPauseMs,
     emulationCost,
     link,
@@ -92,7 +93,7 @@ export async function plan(
   } = await survey(context, input, call)
   const isNew = vm === undefined || record.stage === 'new'
   const lacksCeiling = willLackCeiling(context, vm, settings)
-  const costs = { hashPauseMs, emulationCost, link, siteDelay, lacksCeiling }
+  const costs = { crowded, hashPauseMs, emulationCost, link, siteDelay, lacksCeiling }
   const known = {
     isNew,
     settings,
@@ -156,11 +157,13 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const ofGuest = vm
     ? {
         ...vm,
+        ...(await surveyGrowth(context, { record, vm, settings }, call)),
         hashPauseMs: undefined,
         lacks: input.isConfirmed ? [] : needsConfirmation(name, vm, wishes),
       }
     : await context.call('vm.plan', newVmOf(record, settings), call)
-  const { hosts, noWayOut, warnings, hashPauseMs, emulationCost, link, siteDelay } = ofGuest
+  const { hosts, noWayOut, warnings, crowded, hashPauseMs, emulationCost, link, siteDelay } =
+    ofGuest
   const lacks: (string | Advised)[] = [...lacksIn(ofGuest)]
   if (named !== vm) lacks.push(`there is a VM ${name} already: give the project another --name`)
   if (record.isFilling) lacks.push(`the clone or restore of ${name} has not finished`)
@@ -194,6 +197,7 @@ export async function survey(context: Context, input: Deployment, call: Call): P
     lacks,
     noWayOut,
     ...said,
+    crowded,
     hashPauseMs,
     emulationCost,
     link,

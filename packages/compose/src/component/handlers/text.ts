@@ -89,12 +89,13 @@ export function plannedText(
   context: Context,
   { found, lines, warnings }: Plan,
 ): Result<'project.plan-text'> {
-  const { isNew = true, lacks = [], changes = [] } = found ?? {}
+  const { isNew = true, lacks = [], changes = [], crowded } = found ?? {}
   const unknown = changes.includes(UNKNOWN_CHANGES) ? [MAY_REMOVE_FILES] : []
   return {
     isNew,
     lines: named(context, lines),
     warnings: named(context, [...warnings, ...unknown]),
+    ...(crowded && { crowded: named(context, crowded) }),
     lacks: named(context, lacks),
   }
 }

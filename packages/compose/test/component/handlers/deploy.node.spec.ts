@@ -398,3 +398,13 @@ it('says how old the system of a new guest is if it could not be renewed', async
   expect(kit.lines).toContain('no newer system could be downloaded: this one is 400 days old')
   expect(project.notes).toContain('An update is due')
 })
+
+it('a plan says that other programs use the memory of a new guest, or of a new size', async () => {
+  const kit = new ProjectsKit()
+  const crowded = (kit.crowded = ['other programs use it'])
+  const planned = (memoryMebibytes: number) => kit.plan(SHOP, { memoryMebibytes })
+  expect(await planned(512)).toMatchObject({ crowded, warnings: crowded })
+  await kit.deploy(SHOP, { memoryMebibytes: 512 })
+  expect((await planned(512)).crowded).toBeUndefined()
+  expect(await planned(1_024)).toMatchObject({ crowded, warnings: crowded })
+})

@@ -1,8 +1,9 @@
 /** Implements `mycelium deploy` for VM manifests. */
 import { statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { codeOf, ConflictError, EXIT_OK, UsageError } from '@mycelium/component'
+import { codeOf, ConflictError, EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
 import {
+  acceptLosses,
   checkArgument,
   type CommandContext,
   type NodeOptions,
@@ -19,13 +20,14 @@ import type { VmChange } from '../manifest-changes.ts'
 import { readCloudOptions } from './cloud-options.ts'
 import { type Deployment, planDeployment } from './manifest.ts'
 import { linkLines } from '../../core/link-estimate.ts'
-import { createVm, describeNewVm, warningLine } from './new-vm.ts'
+import { acceptCosts, createVm, describeNewVm, warningLine } from './new-vm.ts'
 import { type CallVms, checkUnowned, replaceVm, reviewManifest } from './review.ts'
 import { renderVms, type Vm } from './render-vms.ts'
 
 interface DeployOptions extends NodeOptions {
   readonly plan?: true
   readonly replace?: true
+  readonly yes?: true
   readonly image?: string
   readonly memory?: number | undefined
   readonly network: boolean
@@ -52,9 +54,9 @@ export async function deployManifest(
   if (options.plan) return await showPlan({ vm, warnings }, options, context)
   const existing = await findVm(callOf(options, context), vm.name)
   const deployment = { vm, warnings }
-  if (existing) await deployAgain(deployment, existing, options, context)
-  else await deployNew(deployment, options, context)
-  return EXIT_OK
+  return existing
+    ? await deployAgain(deployment, existing, options, context)
+    : await deployNew(deployment, options, context)
 }
 
 function callOf(options: NodeOptions, { signal }: CommandContext): CallVms {
@@ -65,9 +67,10 @@ async function deployNew(
   { vm, warnings }: Deployment,
   options: DeployOptions,
   context: CommandContext,
-): Promise<void> {
+): Promise<number> {
   const call = callOf(options, context)
   const { wanted, plan } = await reviewManifest(call, vm, undefined)
+  if (!(await acceptCosts(wanted, { ...options, isModeChosen: true }, context))) return EXIT_FAILED
   const made = await createVm(plan.unmet ? { ...vm, fits: true } : wanted, options, context)
   // An image that was built just now may have further limits.
   const review = await reviewManifest(call, vm, made)
@@ -77,6 +80,7 @@ async function deployNew(
     ...all.map(warningLine),
     ...lines,
   ])
+  return EXIT_OK
 }
 
 async function deployAgain(
@@ -84,7 +88,7 @@ async function deployAgain(
   existing: Vm,
   options: DeployOptions,
   context: CommandContext,
-): Promise<void> {
+): Promise<number> {
   const { name } = existing
   const call = callOf(options, context)
   const review = await reviewManifest(call, asked, existing)
@@ -96,6 +100,8 @@ async function deployAgain(
       remedy: 'see --plan, and give --replace',
     })
   }
+  if (isChanged && !(await acceptLosses(review.plan.crowded ?? [], options, context)))
+    return EXIT_FAILED
   const vm = isChanged ? await replaceVm(call, existing, review) : existing
   const kept = differences && !isChanged && toDo(`${name} keeps ${differences}`, 'give --replace')
   const all = [...warnings, ...review.warnings, ...(kept ? [kept] : []), ...(vm.warnings ?? [])]
@@ -106,6 +112,7 @@ async function deployAgain(
     ...(isChanged ? changes.map(({ setting, to }) => `${name} now has ${setting} ${to}`) : []),
     ...renderVms([vm], context.typed),
   ])
+  return EXIT_OK
 }
 
 async function readManifest(
@@ -195,7 +202,10 @@ async function planWithNode(
   const { lacks, unable = [], warnings = [] } = review.plan
   const how = review.differences || 'as the manifest says'
   const lines = existing
-    ? [`there is a VM ${vm.name} already: ${how}`, ...(review.plan.unmet ? lacks : [])]
+    ? [
+        `there is a VM ${vm.name} already: ${how}`,
+        ...(review.plan.unmet ? [...warnings, ...lacks] : []),
+      ]
     : [...warnings, ...lacks, ...unable.map(({ node, why }) => `${node} cannot host it: ${why}`)]
   const { hosts, link, siteDelay } = existing ?? review.plan
   return { ...review, hosts, link, siteDelay, warnings: [...review.warnings, ...lines] }

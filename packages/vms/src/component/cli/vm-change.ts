@@ -1,6 +1,11 @@
 /** Implements `mycelium vm change`. */
 import { UsageError } from '@mycelium/component'
-import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import {
+  acceptLosses,
+  type CommandContext,
+  type NodeOptions,
+  pathsOf,
+} from '@mycelium/component/cli'
 import { type CommandInput, type CommandResult, execute } from '../commands.ts'
 import { ignoredDelay } from '../../core/delay-texts.ts'
 import { checkUnowned } from './review.ts'
@@ -13,13 +18,16 @@ export interface ChangeOptions extends NodeOptions, Pick<Input, 'cpus' | 'diskBu
   readonly disk?: number
   readonly maxDelay?: number
   readonly nic?: Input['networkModel']
+  readonly yes?: true
 }
 
+/** Resolves to undefined if the user declines to take memory that other programs use. */
 export async function changeVm(
   name: string,
   { memory, cpus, disk, diskBus, nic, maxDelay, ...options }: ChangeOptions,
-  { signal, note, progress }: CommandContext,
-): Promise<CommandResult<'vm.change'>> {
+  context: CommandContext,
+): Promise<CommandResult<'vm.change'> | undefined> {
+  const { signal, note, progress } = context
   if ((memory ?? cpus ?? disk ?? diskBus ?? nic ?? maxDelay) === undefined) {
     throw new UsageError(
       'give at least one of --memory, --cpus, --disk, --disk-bus, --nic and --max-delay',
@@ -33,6 +41,11 @@ export async function changeVm(
   if (!awaitsProject) checkUnowned(vm)
   else if (vm.state === 'running' && (disk ?? 0) > (vm.diskMebibytes ?? 0))
     progress(`restarting the guest of ${name}, and waiting for its services`)
+  if (memory !== undefined && memory > vm.memoryMebibytes) {
+    const larger = { name, image: vm.image, memoryMebibytes: memory, cpus: cpus ?? vm.cpus }
+    const { crowded = [] } = await execute('vm.plan', { ...larger, fits: true }, init)
+    if (!(await acceptLosses(crowded, options, context))) return undefined
+  }
   const devices = { ...(diskBus && { diskBus }), ...(nic && { networkModel: nic }) }
   const input = { name, memoryMebibytes: memory, cpus, diskMebibytes: disk, ...devices }
   const target = { maxDelayMs: maxDelay }

@@ -1,4 +1,4 @@
-import { EXIT_OK, nodeNameOrId } from '@mycelium/component'
+import { EXIT_FAILED, EXIT_OK, nodeNameOrId } from '@mycelium/component'
 import {
   type Act,
   type AddCommand,
@@ -14,6 +14,7 @@ import {
   printVerbatim,
   renderDuration,
   rulesIn,
+  yesOption,
 } from '@mycelium/component/cli'
 import { describeRules, type PlacementRules } from '@mycelium/component/core'
 import { type Command, Option } from 'commander'
@@ -193,10 +194,12 @@ function addChange(vm: Command, act: Act): void {
     .addOption(new Option('--disk-bus <bus>', 'disk controller').choices(DISK_BUSES))
     .addOption(new Option('--nic <model>', 'network card').choices(NETWORK_MODELS))
     .addOption(maxDelayOption())
+    .addOption(yesOption('do not ask at a terminal'))
   addNodeOptions(command).action(
     act(async (options: ChangeOptions, context) => {
       const name = checkArgument(command.args[0] ?? '', vmName)
       const changed = await (await import('./vm-change.ts')).changeVm(name, options, context)
+      if (changed === undefined) return EXIT_FAILED
       const { renderChanged } = await loadRenderers()
       context.result('mycelium.vm.change/1', changed, () => renderChanged(changed, context.typed))
       return EXIT_OK

@@ -12,7 +12,7 @@ import type { CommandInput, CommandResult } from '../commands.ts'
 import { describeMissingPasst } from '../../core/missing-passt.ts'
 import { describeLack, whyNotNew } from '../../core/plan-vm-hosts.ts'
 import { whyReserved } from '../../core/reserved-names.ts'
-import { isElastic, withColdCeiling } from '../../core/vm-memory.ts'
+import { isElastic, memoryFor, withColdCeiling } from '../../core/vm-memory.ts'
 import { versionOf, type VmDefinition } from '../definition.ts'
 import { unableOf } from '../describe.ts'
 import { planPlatform, type PlatformPlan } from '../placement/fit-hosts.ts'
@@ -236,7 +236,7 @@ export async function vmPlan(
   const existing = await vms.definitions.find(asked.name, options)
   // The caller was admitted only for its own namespace.
   if (existing && existing.namespace === asked.namespace)
-    return await planChange(vms, asked, existing)
+    return await planChange(vms, asked, existing, options)
   // The plan itself reports an image that is missing.
   const image = await vms.images.findMade(asked.image, asked).catch(noteIn([]))
   const place = (one: typeof asked) => platformFor(vms, one, options)
@@ -257,12 +257,19 @@ async function planChange(
   vms: VmManager,
   asked: CommandInput<'vm.plan'>,
   vm: VmDefinition,
+  options: AbortOptions,
 ): Promise<CommandResult<'vm.plan'>> {
   const unmet = await unmetOfExisting(vms, asked, vm)
-  const input = changeInputOf(await describeNow(vms, vm), withoutUnmet(asked, unmet))
+  const now = await describeNow(vms, vm)
+  const input = changeInputOf(now, withoutUnmet(asked, unmet))
+  const changed = withChanges(vm, { ...input, memoryFloorMebibytes: asked.memoryFloorMebibytes })
   const lacks: Advised[] = []
-  await checkChange(vms, vm, withChanges(vm, input)).catch(noteIn(lacks))
-  return { hosts: vm.hosts, ...lackFields(lacks), unmet }
+  await checkChange(vms, vm, changed).catch(noteIn(lacks))
+  const plan = { hosts: vm.hosts, ...lackFields(lacks), unmet }
+  if (lacks.length > 0 || memoryFor(changed, 'active') <= memoryFor(vm, 'active')) return plan
+  const hosts = [...new Set([now.node ?? [], vm.hosts].flat())]
+  const crowded = whyCrowded({ ...changed, hosts }, await vms.findHosts(changed, options))
+  return { ...plan, ...(crowded.length > 0 && { crowded, warnings: crowded }) }
 }
 
 async function planNew(

@@ -3,7 +3,7 @@ import { hostArchitecture } from '@mycelium/images'
 import type { NodeId } from '@mycelium/interface'
 import { toDo } from '@mycelium/interface/errors'
 import { guestFirst, mayJoin, whyNotNew } from '../../core/plan-vm-hosts.ts'
-import { type GuestSize, memoryFor } from '../../core/vm-memory.ts'
+import { type GuestSize, keptBeside, memoryFor } from '../../core/vm-memory.ts'
 import type { VmDefinition } from '../definition.ts'
 import { type KnownHost, planPlatform, type PlatformPlan } from './fit-hosts.ts'
 import { tuningWarnings } from '../tuning/warnings.ts'
@@ -85,16 +85,22 @@ function whyConfined({ hosts, backups }: PlacedVm, candidates: readonly KnownHos
   ]
 }
 
-/** A named size is admitted by reservations alone, although other programs may have the memory. */
+/**
+ * A named size and a larger one are admitted by reservations alone, although other programs may
+ * have the memory.
+ */
 export function whyCrowded(vm: PlacedVm, known: readonly KnownHost[]): string[] {
   return hostsOf(vm, known).flatMap((host, index) => {
     const { node, freeMebibytes = Infinity, keptMebibytes, othersMebibytes } = host
-    if (keptMebibytes !== undefined || othersMebibytes === undefined) return []
+    if (othersMebibytes === undefined) return []
     const needed = memoryFor(vm, index === 0 ? 'active' : 'backup')
-    if (needed + othersMebibytes <= freeMebibytes) return []
+    // A machine that keeps memory back has already taken their use from what is free.
+    const unreserved =
+      freeMebibytes + (keptMebibytes === undefined ? 0 : keptBeside(othersMebibytes))
+    if (needed + othersMebibytes <= unreserved) return []
     return toDo(
       `the guest may need ${needed} MiB on ${node}, but other programs use ${othersMebibytes} of ` +
-        `the ${freeMebibytes} MiB that are not reserved, and could be killed`,
+        `the ${unreserved} MiB that are not reserved, and could be killed`,
       'end some, or choose a smaller size',
     )
   })

@@ -1,26 +1,32 @@
+import { Readable } from 'node:stream'
 import { defineComponent } from '@mycelium/component'
 import { createTestNetwork } from '@mycelium/component/testing'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { type ChangeOptions, changeVm } from '../../../src/component/cli/vm-change.ts'
 import { VM_COMMANDS } from '../../../src/component/commands.ts'
 
 /** Runs `vm change` for a guest of this owner, and returns what the daemon is asked to change. */
-async function change(belongsTo: string, wishes: ChangeOptions): Promise<unknown[]> {
+async function change(belongsTo: string | undefined, wishes: ChangeOptions): Promise<unknown[]> {
   const asked: unknown[] = []
-  const answer = { vm: { name: 'shop', belongsTo } } as never
+  const answer = { vm: { name: 'shop', image: 'redis', memoryMebibytes: 256, belongsTo } } as never
   const daemon = defineComponent({
     name: 'vm',
-    commands: { 'vm.show': VM_COMMANDS['vm.show'], 'vm.change': VM_COMMANDS['vm.change'] },
+    commands: {
+      'vm.show': VM_COMMANDS['vm.show'],
+      'vm.plan': VM_COMMANDS['vm.plan'],
+      'vm.change': VM_COMMANDS['vm.change'],
+    },
     cli: (program, act) =>
       void program.command('change').action(
         act(async (options: ChangeOptions, context) => {
-          await changeVm('shop', { ...options, ...wishes }, context)
+          await changeVm('shop', { ...options, ...wishes }, { ...context, isLive: true })
           return 0
         }),
       ),
     load: async () => () => ({
       handlers: {
         'vm.show': async () => answer,
+        'vm.plan': async () => ({ hosts: [], lacks: [], crowded: ['other programs use it'] }),
         'vm.change': async (input) => (asked.push(input), answer),
       },
     }),
@@ -38,3 +44,18 @@ it("enlarges a project's disk, and changes nothing else of a guest that has an o
   await expect(change('project shop 1', { disk, cpus: 2 })).rejects.toThrow('belongs to project')
   await expect(change('backup test', { disk })).rejects.toThrow('belongs to backup')
 })
+
+it.for([
+  ['Enter', '\n', { memory: 512 }, 0],
+  ['a yes', 'y\n', { memory: 512 }, 1],
+  ['--yes', '', { memory: 512, yes: true }, 1],
+  ['a smaller size', '', { memory: 128 }, 1],
+] as const)(
+  'asks before it takes the memory of other programs: %s',
+  async ([, keys, wishes, count]) => {
+    const input = Object.assign(Readable.from([keys]), { isTTY: true })
+    const stdin = vi.spyOn(process, 'stdin', 'get').mockReturnValue(input as never)
+    onTestFinished(() => stdin.mockRestore())
+    expect(await change(undefined, wishes)).toHaveLength(count)
+  },
+)

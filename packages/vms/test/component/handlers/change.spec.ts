@@ -2,13 +2,15 @@ import type { BootImage } from '@mycelium/images'
 import { beforeEach, expect, it } from 'vitest'
 import { renderChanged } from '../../../src/component/cli/render-vms.ts'
 import { vmChange, vmReboot, withProject } from '../../../src/component/handlers/change.ts'
+import { vmPlan } from '../../../src/component/handlers/create.ts'
 import { VMS_HISTORY } from '../../../src/component/history.ts'
-import type { CommandInput } from '../../../src/component/commands.ts'
+import { type CommandInput, VM_COMMANDS } from '../../../src/component/commands.ts'
 import type { VmDefinition } from '../../../src/component/definition.ts'
 import { vmStop } from '../../../src/component/handlers/lifecycle.ts'
 import { setupOf } from '../../../src/component/reconciler/host-setup.ts'
 import type { VmManager } from '../../../src/component/manager/vm-manager.ts'
 import { templateOf } from '../../../src/component/snapshots/template.ts'
+import { withLoad } from '../../../src/core/machine-load.ts'
 import { someVm } from '../../some-vm.ts'
 
 let vm: VmDefinition
@@ -88,6 +90,24 @@ it('the VM keeps running if a host lacks the memory', async () => {
   await expect(change({ memoryMebibytes: 1_024 })).rejects.toThrow('2000 MiB on b')
   expect(vm).toMatchObject({ memoryMebibytes: 256, isStopped: false })
 })
+
+it.for([undefined, 512])(
+  'plans what a larger size takes from other programs, with %s MiB kept',
+  async (keptMebibytes) => {
+    const host = { node: 'b', freeMebibytes: 2_000 - (keptMebibytes ?? 0), keptMebibytes }
+    const load = { cores: 2, memoryMebibytes: 2_000, usedMebibytes: 1_500, guests: [] }
+    const placement = { ...vms.placement, isReadByAll: () => true }
+    const loaded = { ...(vms as object), placement, findHosts: () => [withLoad(host, load)] }
+    const crowdedBy = async (memoryMebibytes: number) => {
+      const asked = { name: 'db', image: 'redis', memoryMebibytes, fits: true }
+      return (await vmPlan(loaded as never, VM_COMMANDS['vm.plan'].input.parse(asked), {})).crowded
+    }
+    expect(await crowdedBy(256)).toBeUndefined()
+    expect(await crowdedBy(512)).toEqual([
+      expect.stringContaining('need 1127 MiB on b, but other programs use 1500 of the 2000 MiB'),
+    ])
+  },
+)
 
 it('a larger disk reboots the VM once, and a smaller one is refused', async () => {
   vm = { ...vm, hasSystemDisk: true }
