@@ -129,11 +129,11 @@ export class Prober {
     const unanswered = probed.silences.note({
       ...round,
       failed: isInFirstDeploy(record) ? [] : failed,
-      hasAnswer: answers.includes(true),
+      hasAnswer: own.length > 0 ? answers.includes(true) : undefined,
     })
     const first = probed.firstAnswers.note({ ...round, failed: awaited })
     const outage = probed.silences.takeEnded()
-    if (outage && own.length > 0) this.#recordOutage(record, outage)
+    if (outage) this.#recordOutage(record, outage)
     probed.generation = generation
     probed.offer = unansweredOffer(record.name, {
       ...unanswered,
@@ -159,11 +159,12 @@ export class Prober {
 
   /** Unlike the silence of a takeover or a boot, this includes the start of the services. */
   #recordOutage({ name }: ProjectRecord, { msMin, msMax }: Outage): void {
-    const bound =
+    const least = `at least ${Math.floor(msMin / 1_000)} s`
+    const waited =
       msMax === undefined
-        ? 'and perhaps much longer, since it was silent when its probes began'
-        : `and its last answer was ${Math.ceil(msMax / 1_000)} s ago`
-    const waited = `Its clients waited at least ${Math.floor(msMin / 1_000)} s, ${bound}.`
+        ? 'How long its clients waited is unknown, because it was already silent when its ' +
+          `probes began. It was ${least}, and perhaps much longer.`
+        : `Its clients waited ${least}, and its last answer was ${Math.ceil(msMax / 1_000)} s ago.`
     const message = `The project ${name} answers again. ${waited}`
     this.#context.history?.record({ type: 'project.outage', subject: name, message })
   }

@@ -192,13 +192,16 @@ export class Silences {
     return ended && ended.msMin >= SILENT_MS_MIN ? ended : undefined
   }
 
-  note(round: Round & { readonly hasAnswer?: boolean }): Unanswered {
+  /** Takes a round. It lacks `hasAnswer` if nothing was probed, which discards an outage. */
+  note(round: Round & { readonly hasAnswer?: boolean | undefined }): Unanswered {
     const { startedAt, endedAt, failed, isChanging, hasAnswer } = round
-    if (failed.length > 0) {
+    // Only an answer ends an outage: a restored project's ports fail only without an address.
+    if (failed.length > 0 || (this.#silence && hasAnswer === false)) {
       this.#silence = { since: this.#silence?.since ?? startedAt, until: startedAt }
     } else {
       const msMax = this.#answeredAt === undefined ? undefined : endedAt - this.#answeredAt
-      this.#ended = this.#silence && { msMin: this.#silence.until - this.#silence.since, msMax }
+      const { since = 0, until = 0 } = this.#silence ?? {}
+      this.#ended = hasAnswer ? { msMin: until - since, msMax } : undefined
       this.#silence = undefined
       this.#answeredAt = hasAnswer ? startedAt : undefined
     }

@@ -239,6 +239,23 @@ describe('probes', () => {
     )
   })
 
+  it('a restored project is silent from before it has an address until it answers', async () => {
+    const kit = await start()
+    const service = await publish(kit)
+    service.close()
+    const [published] = kit.lan.vms
+    kit.lan.vms = [{ ...published!, address: undefined }]
+    await untilReported(kit, { state: 'degraded' })
+    kit.lan.vms = [published!]
+    const heldAt = kit.clock.now()
+    await kit.until(() => expect(kit.clock.now()).toBeGreaterThan(heldAt + 100_000))
+    expect(kit.history.join()).not.toContain('answers again')
+    await service.open()
+    const unknown =
+      /clients waited is unknown, .* It was at least \d{3,} s, and perhaps much longer/
+    await kit.until(() => expect(kit.history.join()).toMatch(unknown))
+  })
+
   it('a silence during a change is no failure yet, but is marked for the alerts', async () => {
     const { kit, service } = await startAnswering()
     await changeRecord(kit, { stage: 'deploying', pending: {} })

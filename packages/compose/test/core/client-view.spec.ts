@@ -36,12 +36,16 @@ it.each([
 it.each([
   ['.xxx.Xxxxxxx..', { msMin: 30_000, msMax: 40_000 }],
   ['.-xxxxxx.', { msMin: 25_000, msMax: undefined }],
+  ['xxxxxx------.', { msMin: 55_000, msMax: undefined }],
+  ['.xxxxxx xxxxx.', { msMin: 20_000, msMax: undefined }],
 ])('bounds an outage that has counted by the last answer, if any: %s', (rounds, outage) => {
   const silences = new Silences()
   const outages = rounds.split('').flatMap((round, index) => {
     const times = { startedAt: index * 5_000, endedAt: index * 5_000 }
     const failed = /x/i.test(round) ? [PORT!] : []
-    silences.note({ ...times, failed, isChanging: round === 'X', hasAnswer: round === '.' })
+    // In a round `-`, nothing answers and nothing has to. In a blank one, nothing is probed.
+    const hasAnswer = round === ' ' ? undefined : round === '.'
+    silences.note({ ...times, failed, isChanging: round === 'X', hasAnswer })
     return silences.takeEnded() ?? []
   })
   expect(outages).toEqual([outage])

@@ -42,10 +42,11 @@ export function mergeEvents(events: readonly NetworkEvent[]): NetworkEvent[] {
 }
 
 /** Returns the sentences that tell of an event. A client may wait through several silences. */
-export function describeEvent({ message, waitedMs }: NewEvent): string {
+export function describeEvent({ type, message, waitedMs }: NewEvent): string {
   if (waitedMs === undefined) return message
   const waited = waitedMs < 100 ? `${Math.round(waitedMs)} ms` : `${(waitedMs / 1e3).toFixed(1)} s`
-  return `${message} The silence lasted ${waited}.`
+  // The new holder of an address counts from when it noticed, which may be its own start.
+  return `${message} The silence lasted ${type === 'address.answers' ? 'at least ' : ''}${waited}.`
 }
 
 function belongsTo({ event: first, reporters }: Group, event: NetworkEvent): boolean {

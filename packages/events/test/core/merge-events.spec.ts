@@ -22,6 +22,11 @@ it.each([
     ],
     '2. The silence lasted 0.6 s. 3. The silence lasted 45 ms.',
   ],
+  [
+    'gives the silence of an address as a lower bound',
+    [eventOf(1, { type: 'address.answers', waitedMs: 1_200 })],
+    '1. The silence lasted at least 1.2 s.',
+  ],
 ])('%s', (_, events, told) => {
   expect(mergeEvents(events).map(describeEvent).join(' ')).toBe(told)
 })
