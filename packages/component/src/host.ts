@@ -17,7 +17,7 @@ export { type Dispatcher, execute, type ExecuteOptions, screen } from './host/ex
 export { METRICS_TYPE, renderMetrics } from './host/metrics.ts'
 export { secretsComponent } from './secrets/component.ts'
 export { RefusalAudit, type RefusalAuditDeps } from './host/refusal-audit.ts'
-export { exitCodeOf, messageWithRemedy } from './host/failures.ts'
+export { exitCodeOf, explainWith, messageWithRemedy } from './host/failures.ts'
 export { COMPONENT_PATH } from './host/admin/routes.ts'
 export {
   type AdminDeps,

@@ -12,12 +12,9 @@ export class ProjectRefusedError extends KnownError<typeof ProjectRefusedError> 
 
   constructor(findings: readonly Remark[]) {
     const ordered = inReadingOrder(findings)
-    super(
-      ordered
-        .filter(({ severity }) => severity === 'refusal')
-        .map(findingLine)
-        .join(';\n'),
-    )
+    const refusals = ordered.filter(({ severity }) => severity === 'refusal')
+    const { remedy } = refusals.find((one) => one.remedy) ?? {}
+    super({ message: refusals.map(findingLine).join(';\n'), remedy })
     this.findings = ordered
   }
 }

@@ -33,7 +33,7 @@ import {
   untilEnd,
 } from '@mycelium/component/cli'
 import { FORMER, withNodeNames } from '@mycelium/component/core'
-import { exitCodeOf } from '@mycelium/component/host'
+import { exitCodeOf, explainWith } from '@mycelium/component/host'
 import type { Command } from 'commander'
 import {
   createProgram,
@@ -237,7 +237,9 @@ function report(
   const message = oneLine(error, composition)
   const [first, ...others] = linesOf(error, verbose ? trace(error) : [message])
   if (first) for (const line of [`mycelium: ${first}`, ...others]) output.note(line)
-  const failure = { code: codeOf(error), message: output.typed(message) }
+  const { remedy } = explainWith(error, composition)
+  const advice = remedy !== undefined && { remedy: output.typed(oneLine(remedy)) }
+  const failure = { code: codeOf(error), message: output.typed(message), ...advice }
   output.result('mycelium.error/1', { ok: false, error: failure }, () => [])
   if (error instanceof EndedError) return EXIT_CODES_ENDED[error.endedBy]
   return exitCodeOf(error, composition)

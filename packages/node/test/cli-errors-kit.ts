@@ -93,7 +93,7 @@ export class Nodes extends Place {
     expect(JSON.parse(outcome.stdout)).toEqual({
       schema: 'mycelium.error/1',
       ok: false,
-      error: { code, message: said },
+      error: { code, message: said, remedy: /To do: (.*)$/.exec(said ?? '')?.[1] },
     })
   }
 
