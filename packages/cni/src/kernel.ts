@@ -8,7 +8,7 @@ import { formatRange, isIn, type Range } from './core/ipv4.ts'
 import { KERNEL_PROBES, NO_RULES } from './core/rule-set.ts'
 import { type FlowOwners, staleFlows } from './core/udp-flows.ts'
 import { CniSystemError } from './errors.ts'
-import { run } from './programs.ts'
+import { checkPrograms, run } from './programs.ts'
 import type { ShimRequest } from './wire.ts'
 
 /** The routing protocol number that marks our routes. It is unassigned in iproute2's rt_protos. */
@@ -35,14 +35,13 @@ async function list<Entry>(words: string): Promise<Partial<Entry>[]> {
 
 /** Checks that this machine can run pods, and rejects with what it lacks. */
 export async function checkMachine(clusterRange: Range): Promise<void> {
+  checkPrograms()
   for (const { ifname, addr_info: addresses = [] } of await list<Interface>('-4 addr list')) {
     const clash = addresses.find(({ local }) => isIn(clusterRange, parseIpv4Lenient(local) ?? -1))
     if (!clash || ifname === NETWORK_NAME) continue
     const why = `${ifname} has ${clash.local}, and ${formatRange(clusterRange)} is for pods`
     throw new CniSystemError(why, { remedy: 'give that network another range' })
   }
-  await run('nft', ['--version'])
-  await run('nsenter', ['--version'])
   const probe = `${VETH_PREFIX}-probe`
   await removeVeth(probe)
   await batch([`link add ${probe} type veth peer name ${probe}2`, `link del ${probe}`]).catch(

@@ -1,7 +1,7 @@
 /** Runs the external programs that configure the kernel. */
 import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { toDo } from '@mycelium/interface/errors'
+import { missingPrograms, programDirectories } from '@mycelium/interface/system'
 import { CniSystemError } from './errors.ts'
 
 /** The shim binary. The same relative path works from src/, dist/ and the node's bundle. */
@@ -12,26 +12,26 @@ const RUN_MS_MAX = 60_000
 /** Room for a million conntrack entries, four times the kernel's default limit. */
 const OUTPUT_BYTES_MAX = 64 * 2 ** 20
 
+/** @throws {CniSystemError} if any of the programs is not installed */
+export function checkPrograms(): void {
+  const missing = missingPrograms(PACKAGES)
+  if (missing) throw new CniSystemError(missing.message, { remedy: missing.fix })
+}
+
 /** Runs a program and returns its standard output. */
 export function run(
   name: keyof typeof PACKAGES | 'shim',
   args: readonly string[],
   input = '',
 ): Promise<string> {
-  const env = { PATH: `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`, LC_ALL: 'C' }
+  const env = { PATH: programDirectories().join(':'), LC_ALL: 'C' }
   const limits = { timeout: RUN_MS_MAX, maxBuffer: OUTPUT_BYTES_MAX }
   return new Promise((resolve, reject) => {
     const file = name === 'shim' ? fileURLToPath(SHIM) : name
     const { stdin } = execFile(file, args, { env, ...limits }, (cause, printed, said) => {
       if (!cause) return resolve(printed)
-      const why =
-        cause.code === 'ENOENT' && name !== 'shim'
-          ? toDo('is missing', `install it (apt install ${PACKAGES[name]})`)
-          : `failed: ${(said || cause.message)
-              .trim()
-              .replaceAll(/[\s^]+/g, ' ')
-              .slice(0, 300)}`
-      reject(new CniSystemError(`${name} ${why}`, { cause }))
+      const why = (said || cause.message).trim().replaceAll(/[\s^]+/g, ' ')
+      reject(new CniSystemError(`${name} failed: ${why.slice(0, 300)}`, { cause }))
     })
     stdin?.on('error', () => {}).end(input) // the exit status explains a failed write
   })

@@ -89,7 +89,7 @@ export {
 } from './shutdown.ts'
 export type { CommandTracer, TracedCommand } from './command-tracer.ts'
 export { checkReleases, findEarlierMember } from './check-releases.ts'
-export { missingPrograms, requirePrograms } from './programs.ts'
+export { requirePrograms } from './programs.ts'
 export { isFullNode, requireFullNode } from './full-node.ts'
 export { diskFault, type DiskFaultKind, isDiskFault } from './disk-faults.ts'
 export { examine, type Examined } from './complaint.ts'

@@ -1,5 +1,6 @@
+import { missingPrograms } from '@mycelium/interface/system'
 import { expect, it } from 'vitest'
-import { missingPrograms, requirePrograms } from '../src/programs.ts'
+import { requirePrograms } from '../src/programs.ts'
 
 it('names all missing programs, and each of their packages once', () => {
   const packages = { sh: 'dash', 'no-such-one': 'tools', 'no-such-two': 'tools' }

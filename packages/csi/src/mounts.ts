@@ -15,6 +15,7 @@ import {
 } from '@mycelium/disk'
 import { GrpcError, type Status } from '@mycelium/grpc'
 import { toDo } from '@mycelium/interface/errors'
+import { programDirectories } from '@mycelium/interface/system'
 
 /** The errors that tell the kubelet that nothing is mounted. After any other, it unstages. */
 const FINAL: Readonly<Record<string, Status>> = {
@@ -53,7 +54,7 @@ interface Ran {
 }
 
 function run([program = '', ...args]: readonly string[]): Promise<Ran> {
-  const PATH = `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`
+  const PATH = programDirectories().join(':')
   const env = { ...process.env, PATH, LC_ALL: 'C' }
   return new Promise((resolve) => {
     execFile(program, args, { env }, (error, printed, said) => {

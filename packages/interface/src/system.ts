@@ -8,7 +8,7 @@ import type { Clock, MonotonicMs, Random } from './base.ts'
 import { createUptimeReader } from './uptime.ts'
 
 export { moveToBackground } from './background-process.ts'
-export { findProgram } from './find-program.ts'
+export { findProgram, missingPrograms, programDirectories } from './find-program.ts'
 export { guestNice } from './guest-nice.ts'
 export { readThreadTimes, type ThreadTimes } from './thread-times.ts'
 

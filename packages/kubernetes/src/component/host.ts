@@ -7,7 +7,8 @@ import { createServer } from 'node:net'
 import { hostname, networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { NotReadyError, UsageError } from '@mycelium/component'
+import { NotReadyError, requirePrograms, UsageError } from '@mycelium/component'
+import { findProgram } from '@mycelium/interface/system'
 import { API_PORT, KUBELET_PORT } from '../constants.ts'
 import { isBelow, type Mount, mountOf, readMounts } from '../core/mounts.ts'
 import { type OwnAddress, rangeConflictOf } from '../core/range-conflict.ts'
@@ -27,11 +28,6 @@ const GET_K3S =
   'installer, set INSTALL_K3S_SKIP_ENABLE=true), or name a directory of upstream binaries ' +
   'with --binaries'
 
-export function searchPath(binaries: string | undefined): string[] {
-  const own = (process.env['PATH'] ?? '').split(':').filter((folder) => folder.startsWith('/'))
-  return [...(binaries ? [binaries] : []), ...own, '/usr/sbin', '/sbin']
-}
-
 function mayAccess(path: string, mode: number): boolean {
   try {
     accessSync(path, mode)
@@ -44,22 +40,20 @@ function mayAccess(path: string, mode: number): boolean {
 /**
  * Returns the paths of all programs that a machine runs, by name.
  *
- * @throws {NotReadyError} if one is missing
+ * @throws {NotReadyError} if any is missing
  */
 export function findPrograms(role: Role, binaries: string | undefined): Record<string, string> {
   const packages: Record<string, string> = { ...TOOLS, ...(binaries && RUNTIME) }
   const own = binaries === undefined ? ['k3s'] : stockProgramsOf(role)
-  const paths: Record<string, string> = {}
-  for (const name of [...own.filter((one) => !(one in packages)), ...Object.keys(packages)]) {
-    const debian = packages[name]
-    const folders = binaries === undefined || debian ? searchPath(binaries) : [binaries]
-    const path = folders.map((one) => join(one, name)).find((one) => mayAccess(one, constants.X_OK))
-    if (path !== undefined) paths[name] = path
-    else if (debian) throw new NotReadyError(`${name} is missing`, { fix: `apt install ${debian}` })
-    else if (binaries === undefined) throw new NotReadyError('K3s is missing', { fix: GET_K3S })
-    else throw new NotReadyError(`${binaries} has no program ${name}`)
+  const given = (name: string) => binaries && findProgram(name, binaries)
+  for (const name of own.filter((one) => !(one in packages))) {
+    if (binaries === undefined && !findProgram(name))
+      throw new NotReadyError('K3s is missing', { fix: GET_K3S })
+    if (binaries && !given(name)) throw new NotReadyError(`${binaries} has no program ${name}`)
   }
-  return paths
+  requirePrograms(Object.fromEntries(Object.entries(packages).filter(([name]) => !given(name))))
+  const names = [...own, ...Object.keys(packages)]
+  return Object.fromEntries(names.map((name) => [name, given(name) ?? findProgram(name) ?? name]))
 }
 
 /** @throws {NotReadyError} if Kubernetes cannot run here, or would harm what already does */

@@ -4,9 +4,8 @@ import { mkdir, open, readFile } from 'node:fs/promises'
 import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { writeStateFile } from '@mycelium/component'
-import { pause } from '@mycelium/interface/system'
+import { pause, programDirectories } from '@mycelium/interface/system'
 import { jsonOf, type Setup } from '../core/setup.ts'
-import { searchPath } from './host.ts'
 import { type Order, type ProgramState, talk, supervisorPaths } from './supervisor-wire.ts'
 
 const POLL_INTERVAL_MS = 100
@@ -76,7 +75,11 @@ export class SupervisorLink implements Disposable {
       detached: true,
       stdio: ['ignore', log.fd, log.fd],
       // With INVOCATION_ID, K3s would assume that it is a systemd unit and use the unit's cgroups.
-      env: { ...process.env, INVOCATION_ID: undefined, PATH: searchPath(binaries).join(':') },
+      env: {
+        ...process.env,
+        INVOCATION_ID: undefined,
+        PATH: [binaries ?? [], programDirectories()].flat().join(':'),
+      },
     })
     await once(child, 'spawn')
     child.unref()

@@ -1,10 +1,11 @@
 /** Handles the commands that set up, pause and end backups. */
 import { randomBytes, randomInt } from 'node:crypto'
 import { stat } from 'node:fs/promises'
-import { codeOf, ConflictError, missingPrograms, UsageError } from '@mycelium/component'
+import { codeOf, ConflictError, UsageError } from '@mycelium/component'
 import { publicKeyOf } from '@mycelium/identity'
 import type { AbortOptions } from '@mycelium/interface'
 import { toDo } from '@mycelium/interface/errors'
+import { missingPrograms } from '@mycelium/interface/system'
 import { type Access, openAccess, sealAccess } from '../access.ts'
 import { addressOf } from '../address.ts'
 import { tunnelTo } from '../bridge-target.ts'
