@@ -267,7 +267,7 @@ async function planChange(
   await checkChange(vms, vm, changed).catch(noteIn(lacks))
   const plan = { hosts: vm.hosts, ...lackFields(lacks), unmet }
   if (lacks.length > 0 || memoryFor(changed, 'active') <= memoryFor(vm, 'active')) return plan
-  const hosts = [...new Set([now.node ?? [], vm.hosts].flat())]
+  const hosts = [...new Set([...vm.hosts.filter((node) => node === now.node), ...vm.hosts])]
   const crowded = whyCrowded({ ...changed, hosts }, await vms.findHosts(changed, options))
   return { ...plan, ...(crowded.length > 0 && { crowded, warnings: crowded }) }
 }
