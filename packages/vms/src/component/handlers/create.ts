@@ -4,7 +4,7 @@ import { type ActorOptions, ConflictError, NotReadyError, UsageError } from '@my
 import { changeRules, DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import { hostArchitecture } from '@mycelium/images'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
-import { type Advised, advisedOf } from '@mycelium/interface/errors'
+import type { Advised } from '@mycelium/interface/errors'
 import { checkPrivate } from '@mycelium/lan'
 import { hostOf, macOf, planVmNetwork, type VmNetworkPlan } from '@mycelium/lan/core'
 import { lackFields } from '../../core/plan-lacks.ts'
@@ -12,7 +12,7 @@ import type { CommandInput, CommandResult } from '../commands.ts'
 import { describeMissingPasst } from '../../core/missing-passt.ts'
 import { describeLack, whyNotNew } from '../../core/plan-vm-hosts.ts'
 import { whyReserved } from '../../core/reserved-names.ts'
-import { isElastic, memoryFor, withColdCeiling } from '../../core/vm-memory.ts'
+import { isElastic, withColdCeiling } from '../../core/vm-memory.ts'
 import { versionOf, type VmDefinition } from '../definition.ts'
 import { unableOf } from '../describe.ts'
 import { planPlatform, type PlatformPlan } from '../placement/fit-hosts.ts'
@@ -28,10 +28,10 @@ import type { HostsOptions } from '../placement/placement.ts'
 import type { FoundImage } from '../images/image-manager.ts'
 import { portsOf } from '../images/made-images.ts'
 import { planOwnLoader } from '../own-loader/plan.ts'
-import { changeInputOf, withoutUnmet } from '../manifest-changes.ts'
-import { checkChange, withChanges } from './change.ts'
-import { unmetOfExisting, unmetOfNew } from './fit.ts'
+import { withoutUnmet } from '../manifest-changes.ts'
+import { unmetOfNew } from './fit.ts'
 import { checkHolding, definitionOf, describeNow, vmStart } from './lifecycle.ts'
+import { noteIn, planChange } from './plan-change.ts'
 import type { VmManager } from '../manager/vm-manager.ts'
 import { checkMaxDelay, checkSurvival, planSurvival } from '../volume/plan-survival.ts'
 
@@ -242,34 +242,6 @@ export async function vmPlan(
   const place = (one: typeof asked) => platformFor(vms, one, options)
   const unmet = await unmetOfNew(vms, asked, { image, place })
   return { ...(await planNew(vms, withoutUnmet(asked, unmet), options)), unmet }
-}
-
-/** Returns a handler that adds refusals to the list, and throws other errors. */
-function noteIn(lacks: Advised[]): (error: unknown) => undefined {
-  return (error) => {
-    const isRefusal = [NotReadyError, UsageError, ConflictError].some((one) => error instanceof one)
-    if (!isRefusal) throw error
-    lacks.push(advisedOf(error))
-  }
-}
-
-async function planChange(
-  vms: VmManager,
-  asked: CommandInput<'vm.plan'>,
-  vm: VmDefinition,
-  options: AbortOptions,
-): Promise<CommandResult<'vm.plan'>> {
-  const unmet = await unmetOfExisting(vms, asked, vm)
-  const now = await describeNow(vms, vm)
-  const input = changeInputOf(now, withoutUnmet(asked, unmet))
-  const changed = withChanges(vm, { ...input, memoryFloorMebibytes: asked.memoryFloorMebibytes })
-  const lacks: Advised[] = []
-  await checkChange(vms, vm, changed).catch(noteIn(lacks))
-  const plan = { hosts: vm.hosts, ...lackFields(lacks), unmet }
-  if (lacks.length > 0 || memoryFor(changed, 'active') <= memoryFor(vm, 'active')) return plan
-  const hosts = [...new Set([...vm.hosts.filter((node) => node === now.node), ...vm.hosts])]
-  const crowded = whyCrowded({ ...changed, hosts }, await vms.findHosts(changed, options))
-  return { ...plan, ...(crowded.length > 0 && { crowded, warnings: crowded }) }
 }
 
 async function planNew(
