@@ -111,6 +111,8 @@ class IntroducedChannels implements NodeChannels {
   #idleRule: IdleKeepAliveRule | undefined
   readonly #idleKeepAlive: IdleKeepAliveRule = (channel) => this.#idleRule?.(channel)
   #proofs = 0
+  #isStarted = false
+  #isRecheckDue = false
 
   constructor(deps: NodeChannelsDeps, init: NodeChannelsInit) {
     const {
@@ -230,6 +232,7 @@ class IntroducedChannels implements NodeChannels {
       signal,
     })
     signal.addEventListener('abort', unhandle)
+    this.#isStarted = true
     this.#recheckLater()
   }
 
@@ -262,17 +265,21 @@ class IntroducedChannels implements NodeChannels {
     }
   }
 
+  /** Ends the channels of nodes that are no longer authorized, even if nothing listens here. */
   #recheckLater(): void {
+    if (this.#isRecheckDue || this.#ends.signal.aborted) return
+    this.#isRecheckDue = true
     const { clock, trust } = this.#deps
     const cancel = clock.schedule(clock.now() + RECHECK_MS, () => {
+      this.#isRecheckDue = false
       this.#ends.signal.removeEventListener('abort', cancel)
       for (const { remote } of this.channels) {
         if (!trust.mayLink(remote))
           this.drop(remote, new Error(`${remote} is no longer authorized`))
       }
       this.#rendezvous.drop((node) => !trust.mayLink(node))
-      this.#listeners.setListening(this.#init.isListening?.() ?? true)
-      if (!this.#ends.signal.aborted) this.#recheckLater()
+      if (this.#isStarted) this.#listeners.setListening(this.#init.isListening?.() ?? true)
+      if (this.#isStarted || this.#opened.size > 0) this.#recheckLater()
     })
     this.#ends.signal.addEventListener('abort', cancel, { once: true })
   }
@@ -304,6 +311,7 @@ class IntroducedChannels implements NodeChannels {
     try {
       const rest = { config: this.#config, opened: this.#opened }
       const deps = { clock, random, idleKeepAlive: this.#idleKeepAlive }
+      this.#recheckLater()
       const channel = await openChannel(deps, { ...init, ...rest }, options)
       dialler.established()
       this.#deps.failures?.clear(remote)

@@ -3,15 +3,15 @@ import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import type { LinkSocket } from '../src/link-socket.ts'
 import { bulkChannelCases } from '@mycelium/interface/testing'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { encodeHello, type Introduction } from '../src/channel-wire.ts'
 import { TOKEN_MS } from '../src/core/introductions.ts'
 import { decodeAnswer, encodeRequest } from '../src/introduction-wire.ts'
 import { encodeLinkProof, exporterOf, type LinkPurpose, macOf } from '../src/link-proof.ts'
 import { certifyNodeKey } from '../src/self-signed-certificate.ts'
 import { dialTls } from '../src/tls-sockets.ts'
-import { MemberNet } from '../src/testing/member-net.ts'
-import { createNet, exchange, type Net, open, setupOver, until } from './member-harness.ts'
+import { MemberNet, type NetMember } from '../src/testing/member-net.ts'
+import { createNet, exchange, INIT, type Net, open, setupOver, until } from './member-harness.ts'
 
 describe('a channel between members satisfies the contract', () => {
   for (const { name, run } of bulkChannelCases) {
@@ -212,6 +212,29 @@ describe('createNodeChannels', () => {
     world.net.outcasts.add(world.opener.node)
     world.net.clock.jump(6_000)
     await until(() => near.state === 'closed' && far.state === 'closed')
+  })
+
+  it('rechecks it also if it only opens channels, and so was never started', async () => {
+    await using net = new MemberNet([INIT, INIT])
+    const [opener, acceptor] = net.members as [NetMember, NetMember]
+    await acceptor.channels.start()
+    // The second channel comes after a time without any.
+    for (let round = 0; round < 2; round++) {
+      const listening = new AbortController()
+      void acceptor.channels
+        .accept('test/', listening)
+        [Symbol.asyncIterator]()
+        .next()
+        .catch(() => {})
+      const near = await opener.channels.open(acceptor.node, 'test/channel')
+      net.outcasts.add(acceptor.node)
+      net.clock.jump(6_000)
+      await vi.waitFor(() => expect(near.state).toBe('closed'), 10_000)
+      net.outcasts.clear()
+      listening.abort()
+      net.clock.jump(6_000)
+    }
+    expect(opener.channels.port).toBeUndefined()
   })
 
   it('refuses without a listener, is unreachable without the fabric or an address', async () => {
