@@ -37,6 +37,7 @@ const FRAME_BYTES_MAX: number = 2 ** 20
  * are also held in memory.
  */
 const FACTS_BYTES_MAX: number = 2 ** 26
+const NAMES: readonly RecordName[] = [...RECORD_NAMES, 'members']
 /** The records that a node can lose: peers announce their addresses, and tokens can be reissued. */
 const DISPENSABLE: readonly RecordName[] = ['peers', 'tokens']
 
@@ -77,7 +78,7 @@ export async function createFileStore(init: FileStoreInit): Promise<FileStore & 
   const { isReadOnly = false } = init
   const release = isReadOnly ? () => Promise.resolve() : await lock(folder)
   try {
-    if (!isReadOnly) await removeUnfinished(folder, [...RECORD_NAMES, FACTS_NAME])
+    if (!isReadOnly) await removeUnfinished(folder, [...NAMES, FACTS_NAME])
     const { log, recovery } = await FrameLog.open({
       path: join(folder, FACTS_NAME),
       magic: FACTS_MAGIC,
@@ -198,7 +199,7 @@ class FolderStore implements FileStore {
 
   #pathOf(name: RecordName): string {
     // An unchecked name could be any path.
-    if (!RECORD_NAMES.includes(name)) throw new TypeError(`name: no record is called ${name}`)
+    if (!NAMES.includes(name)) throw new TypeError(`name: no record is called ${name}`)
     return join(this.#folder, name)
   }
 

@@ -212,9 +212,13 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
     return { node: this.node, network, members }
   }
 
+  get lastCertificates(): ReadonlyMap<NodeId, Certificate> {
+    return this.#records.presented.byNode
+  }
+
   isLockedOut(node: NodeId): boolean {
-    const { state } = this
-    return !!state && this.#sessions.isLockedOut(node, state, unixSecondsOf(this.#deps.clock))
+    const { member, presented } = this.#records
+    return !!member && presented.isLockedOut(node, member.state, unixSecondsOf(this.#deps.clock))
   }
 
   peers(): readonly PeerAddresses[] {
@@ -378,6 +382,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
     await this.#service?.stop()
     await this.#renewal.replacing
     await this.#serial.run(() => Promise.resolve())
+    await this.#records.presented.saved
     await this.#deps.store[Symbol.asyncDispose]()
   }
 

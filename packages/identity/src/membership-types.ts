@@ -208,10 +208,12 @@ export interface Membership extends TypedEvents<MembershipEvents>, AsyncDisposab
    */
   nodePrivateKey(): Uint8Array
   status(): MembershipStatus
+  /** The certificate that each node has last presented here, even before a restart. */
+  readonly lastCertificates?: ReadonlyMap<NodeId, Certificate>
   /**
    * Returns true if a node must join again, because a compromised node has signed the certificate
    * that it last presented here. That never holds for a revoked node, for one that can sign its own
-   * certificate, or for one that has not connected since this membership was opened.
+   * certificate, or for one that has never connected to this node.
    */
   isLockedOut?(node: NodeId): boolean
   /** Returns the stored addresses of members, as received when this node joined. */

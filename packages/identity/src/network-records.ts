@@ -29,6 +29,7 @@ import { DocumentError } from './errors.ts'
 import { unixSecondsOf } from './handshake-run.ts'
 import { openKeyFile, sealKeyFile } from './key-file.ts'
 import type { KeyKind } from './key-file.ts'
+import { PresentedCertificates } from './presented-certificates.ts'
 import { RECORD_BYTES_MAX } from './store.ts'
 import type { IdentityStore } from './store.ts'
 import { areEqual, encodeCanonical } from './wire.ts'
@@ -74,6 +75,7 @@ export interface NetworkRecordsDeps {
 export class NetworkRecords {
   readonly signer: Signer
   readonly node: NodeId
+  readonly presented: PresentedCertificates
   readonly #deps: NetworkRecordsDeps
   readonly #seed: Uint8Array
   #member: MemberRecords | undefined
@@ -85,6 +87,7 @@ export class NetworkRecords {
   private constructor(deps: NetworkRecordsDeps, seed: Uint8Array) {
     this.#deps = deps
     this.#seed = seed
+    this.presented = new PresentedCertificates(deps.store)
     this.signer = createSigner(seed)
     this.node = nodeIdOf(this.signer.publicKey)
   }
@@ -154,6 +157,7 @@ export class NetworkRecords {
     await store.remove('isolation-keys')
     await store.remove('tokens')
     await store.remove('peers')
+    await this.presented.clear()
     await store.remove('network-key')
     await store.replaceFacts([])
     this.#isolationKeys = []
@@ -257,6 +261,7 @@ export class NetworkRecords {
     this.#tokens = tokens === undefined ? [] : decodeTokens(tokens).tokens
     this.#peers = peers === undefined ? [] : decodePeers(peers)
     if (genesis === undefined || certificate === undefined) return
+    await this.presented.load()
     const facts = await store.facts()
     const state = new FactNetworkState({ crypto }, { genesis, facts, areFactsVerified: true })
     this.#setMember(genesis, certificate, state)

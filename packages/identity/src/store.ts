@@ -9,7 +9,9 @@ export type RecordName =
   | 'isolation-keys'
   | 'tokens'
   | 'peers'
+  | 'members'
 
+/** The records of a backup. It has no `members`, because earlier releases would refuse it. */
 export const RECORD_NAMES: readonly RecordName[] = [
   'node-key',
   'network-key',

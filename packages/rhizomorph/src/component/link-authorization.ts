@@ -8,22 +8,27 @@ import {
 import type { Clock, NodeId } from '@mycelium/interface'
 import type { LinkTrust } from '../node-types.ts'
 
+type Members = Pick<Membership, 'node' | 'state' | 'status' | 'isLockedOut' | 'lastCertificates'>
+
 /**
  * Decides which nodes may have links. A member that has authenticated to this node is authorized
- * until its certificate expires, or it is revoked or locked out, even while it is disconnected.
+ * until it is revoked or locked out, or its certificate expires or is revoked. That holds while it
+ * is disconnected and after a restart, so that host processes keep their channels to it.
  */
 export class LinkAuthorization implements LinkTrust {
   readonly #clock: Clock
-  readonly #membership: Pick<Membership, 'node' | 'state' | 'status' | 'isLockedOut'>
+  readonly #membership: Members
   /** When each node's most recently presented certificate expires. */
   readonly #until = new Map<NodeId, UnixSeconds>()
 
   constructor(
     { clock }: { readonly clock: Clock },
-    membership: Pick<Membership, 'node' | 'state' | 'status' | 'isLockedOut' | 'addEventListener'>,
+    membership: Members & Pick<Membership, 'addEventListener'>,
   ) {
     this.#clock = clock
     this.#membership = membership
+    for (const [node, { notAfter }] of membership.lastCertificates ?? [])
+      this.#until.set(node, notAfter)
     this.#refresh()
     membership.addEventListener('member:proven', ({ detail: { node, certificateUntil } }) => {
       this.#until.set(node, certificateUntil)
@@ -46,7 +51,10 @@ export class LinkAuthorization implements LinkTrust {
   }
 
   mayLink(node: NodeId): boolean {
-    if (this.#membership.state?.isNodeRevoked(publicKeyOf(node)) !== false) return false
+    const { state, lastCertificates } = this.#membership
+    if (state?.isNodeRevoked(publicKeyOf(node)) !== false) return false
+    const last = lastCertificates?.get(node)
+    if (last && state.isCertificateRevoked(last.serial)) return false
     if (this.#membership.isLockedOut?.(node)) return false
     if (node === this.#membership.node || this.#isValid(node)) return true
     this.#refresh() // it may have a new certificate
