@@ -143,6 +143,7 @@ export const knownSecrets = z.lazy(() =>
       title: z.string(),
       fix: z.string(),
       nodes: z.array(z.string()),
+      lockedOut: z.array(z.string()).optional(),
       isCompromised: z.boolean(),
     }),
   ),

@@ -4,7 +4,7 @@ import type { NodeNames } from './node-names.ts'
 /** A summary names this many entries, and counts the rest. */
 const NAMES_MAX = 3
 
-/** A secret that is in use, with the revoked nodes that have had it. */
+/** A secret that is in use, with the revoked and locked-out nodes that have had it. */
 export interface KnownSecret {
   /** The `content`, and the `name` after a slash: `share-password/photos`. */
   readonly id: string
@@ -14,6 +14,8 @@ export interface KnownSecret {
   readonly title: string
   readonly fix: string
   readonly nodes: string[]
+  /** Those of the nodes that are only locked out, and so may rejoin. */
+  readonly lockedOut?: string[] | undefined
   /** True if one of the nodes was revoked as compromised. */
   readonly isCompromised: boolean
 }

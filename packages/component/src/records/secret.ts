@@ -3,6 +3,7 @@
  * remembers who has had it. The daemons of full nodes keep both up to date.
  */
 import { type Membership, publicKeyOf } from '@mycelium/identity'
+import type { NodeId } from '@mycelium/interface'
 import type { KnownSecret } from '../core/known-secrets.ts'
 import {
   keyHolders,
@@ -144,26 +145,31 @@ export class SharedSecret<Entry extends object = object> {
     return this.#with(deps, entry, copies, (name) => this.knowersOf(entry, name))
   }
 
-  /** Returns the nodes that should have a copy. Only revoked nodes lose theirs. */
+  /**
+   * Returns the nodes that should have a copy. Only revoked nodes lose theirs. A locked-out node
+   * gets none but keeps its own, because a full node that has never met it would put that back.
+   */
   dueHoldersOf(deps: Pick<SecretDeps, 'membership'>, entry: Entry): string[] {
     return this.#withUsers(deps, entry, this.#copiesOf(entry))
   }
 
-  /** Lists the contents of an entry that revoked nodes know. */
+  /** Lists the contents of an entry that revoked or locked-out nodes know. */
   knownToRevoked({ membership }: Pick<SecretDeps, 'membership'>, entry: Entry): KnownSecret[] {
     const name = this.spec.nameOf?.(entry)
     return Object.entries(this.spec.contents).flatMap(([content, { title, fix, isIn }]) => {
-      const nodes = this.knowersOf(entry, content).filter((node) => isRevoked(membership, node))
+      const nodes = this.knowersOf(entry, content).filter((node) => isOut(membership, node))
       if (nodes.length === 0 || isIn?.(entry, membership) === false) return []
       const id = name === undefined ? content : `${content}/${name}`
       const isAnyCompromised = nodes.some((node) => isCompromised(membership, node))
-      return { id, content, name, title, fix, nodes, isCompromised: isAnyCompromised }
+      const lockedOut = nodes.filter((node) => !isRevoked(membership, node))
+      const known = { id, content, name, title, fix, nodes, isCompromised: isAnyCompromised }
+      return lockedOut.length > 0 ? { ...known, lockedOut } : known
     })
   }
 
-  /** Returns the entry without the memory of which revoked nodes know these contents. */
+  /** Returns the entry without the memory of which of those nodes know these contents. */
   accept(deps: SecretDeps, entry: Entry, contents: readonly string[]): Entry {
-    const isMember = (node: string): boolean => !isRevoked(deps.membership, node)
+    const isMember = (node: string): boolean => !isOut(deps.membership, node)
     const copies = Object.entries(this.#copiesOf(entry)).filter(([node]) => isMember(node))
     return this.#with(deps, entry, Object.fromEntries(copies), (name) =>
       this.knowersOf(entry, name).filter((node) => isMember(node) || !contents.includes(name)),
@@ -204,7 +210,9 @@ export class SharedSecret<Entry extends object = object> {
   ): string[] {
     const { authorities = [] } = membership.status().network ?? {}
     const users = this.spec.usersOf?.(entry, authorities) ?? authorities
-    const wanted = users.filter((node) => !this.#replacedOf(entry).includes(node))
+    const wanted = users.filter(
+      (node) => !this.#replacedOf(entry).includes(node) && !isOut(membership, node),
+    )
     return keyHolders(copies, wanted, (node) => isRevoked(membership, node))
   }
 
@@ -256,6 +264,10 @@ function areEqual(one: Buffer, other: Buffer): boolean {
 
 function isRevoked({ state }: Membership, node: string): boolean {
   return state?.isNodeRevoked(publicKeyOf(node)) === true
+}
+
+function isOut(membership: Membership, node: string): boolean {
+  return isRevoked(membership, node) || membership.isLockedOut?.(node as NodeId) === true
 }
 
 function isCompromised({ state }: Membership, node: string): boolean {

@@ -32,7 +32,11 @@ const mapOf = (names: Readonly<Record<string, string>> = {}): NodeNames =>
 function renderSecrets(secrets: readonly KnownSecret[], names: NodeNames): readonly string[] {
   if (secrets.length === 0) return ['No revoked node knows a secret that is in use.']
   // Another machine may have that name by now.
-  const nameOf = (node: string): string => (names.has(node) ? `${names.get(node)} (revoked)` : node)
+  const nameOf = (node: string): string => {
+    if (secrets.some(({ lockedOut }) => lockedOut?.includes(node)))
+      return `${names.get(node) ?? node} (locked out)`
+    return names.has(node) ? `${names.get(node)} (revoked)` : node
+  }
   const rows = secrets.map((one) => [printedIdOf(one, names), one.nodes.map(nameOf).join(', ')])
   return [
     ...renderTable(['SECRET', 'KNOWN TO'], rows),

@@ -5,7 +5,7 @@ export const FINDINGS = defineFindings({
     scope: 'network',
     severity: 'warning',
     subject: 'secret',
-    message: 'a revoked node knows {what}',
+    message: 'a {kind} node knows {what}',
     fix: '{fix}. To keep it: mycelium secrets accept {secret}',
   },
 })

@@ -31,7 +31,7 @@ export class Reconciler implements AsyncDisposable {
   readonly #loop: ReconcileLoop
   readonly #followed = new Map<SharedSecret, Followed>()
   readonly #prefixes = new Map<string, { readonly mirror: Mirror; isUsed: boolean }>()
-  /** Changes whenever the full nodes or the revoked nodes may have changed. */
+  /** Changes whenever the full, the revoked or the locked-out nodes may have changed. */
   #members = ''
 
   constructor(context: Context) {
@@ -107,8 +107,12 @@ export class Reconciler implements AsyncDisposable {
   }
 
   #noteMembers(): void {
-    const { state } = this.#context.membership
-    const members = `${state?.factCount} ${state?.authorities.join()}`
+    const { membership } = this.#context
+    const { state, lastCertificates = [] } = membership
+    const lockedOut = [...lastCertificates].flatMap(([node]) =>
+      membership.isLockedOut?.(node) ? node : [],
+    )
+    const members = `${state?.factCount} ${state?.authorities.join()} ${lockedOut.join()}`
     if (members === this.#members) return
     this.#members = members
     for (const { store, due } of this.#followed.values())

@@ -42,10 +42,14 @@ export function createSecrets(context: Context): RunningComponent<typeof SECRET_
         read = { secrets: await listKnown(context, options), until: clock.now() + FRESH_MS }
       return []
     },
-    findings: ({ isPoll }) =>
-      summarizeSecrets(isPoll ? [] : known()).map(({ content: secret, what, fix }) =>
-        FINDINGS['secret-known']({ secret, what, fix }),
-      ),
+    findings: ({ isPoll }) => {
+      const secrets = isPoll ? [] : known()
+      return summarizeSecrets(secrets).map(({ content: secret, what, fix }) => {
+        const isLockedOut = secrets.some((one) => one.content === secret && one.lockedOut)
+        const kind = isLockedOut ? 'revoked or locked-out' : 'revoked'
+        return FINDINGS['secret-known']({ secret, kind, what, fix })
+      })
+    },
     [Symbol.asyncDispose]: () => reconciler[Symbol.asyncDispose](),
   }
 }
