@@ -19,7 +19,9 @@ it('a drain moves the work away, holds the turn, and a resume brings the work ba
   expect(await say(one, `drain ${two.id} --plan`)).toContain('wait for web to move')
   expect(await one.call('machines.show')).toMatchObject({ drains: [] })
 
-  expect(await say(one, `drain ${two.id}`)).toContain(`${two.id} may be switched off.`)
+  const drained = await say(one, `drain ${two.id}`)
+  expect(drained).toContain(`${two.id} may be switched off.`)
+  expect(drained).toMatch(/mycelium resume .*\n.*new key.* instead: mycelium node replace-key/)
   expect(guest.node).toBe(three.id)
   expect((await two.contextWith([])).workload?.takesWork()).toBe(false)
   expect((await three.status()).join()).toContain(`to end that: mycelium resume ${two.id}`)

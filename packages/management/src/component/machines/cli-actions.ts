@@ -73,10 +73,8 @@ export const drain: Action = async (node = '', options, context) => {
     `${id} may be switched off.`,
     ...(overview.turn?.node === id
       ? [context.typed(`When it is back: mycelium resume ${id}`)]
-      : [
-          context.typed(`To remove it from the network: mycelium revoke ${id}`),
-          'To keep it with a new key, do not revoke it, but run there: mycelium node replace-key',
-        ]),
+      : [context.typed(`To remove it from the network: mycelium revoke ${id}`)]),
+    'To give it a new key, run this there instead: mycelium node replace-key',
   ])
   return EXIT_OK
 }
