@@ -249,13 +249,21 @@ it('a node whose certificate is revoked has no port until it rejoins', async () 
   await ann.daemon[Symbol.asyncDispose]()
   await restartBob()
   await eventually(() => expect(portsOfBob()).toEqual([]))
-  await start('ann', '127.0.0.1')
+  const { membership } = await (await start('ann', '127.0.0.1')).context
   await run('status --wait')
   await run(`rejoin --token-file ${await token()}`, 'bob')
   await eventually(() => expect(portsOfBob()).toHaveLength(2))
   await run('status --wait', 'bob')
   await restartBob()
   await run('status --wait', 'bob')
+
+  // The member that revokes the certificate of a connected node takes it back without a restart.
+  const { certificate } = (await bob.context).membership.status().network!
+  await membership.revoke({ serial: certificate.serial }, 'removed')
+  await eventually(() => expect(portsOfBob()).toEqual([]))
+  await run('kv put greeting hello')
+  await run(`rejoin --token-file ${await token()}`, 'bob')
+  await eventually(async () => expect(await run('kv get greeting', 'bob')).toContain('hello'))
 })
 
 it('a light node that a compromised one has admitted has no links until it rejoins', async () => {
@@ -270,9 +278,13 @@ it('a light node that a compromised one has admitted has no links until it rejoi
     return await startProbed({ place, daemons }, name)
   }
   await run('init --name garden')
-  const ann = await startProbed({ place, daemons }, 'ann')
+  const first = await launchProbed({ place, daemons }, 'ann')
+  await run('status --wait')
+  let ann = await first.context
   await admit('ann', 'bob', 'full')
   const [cat, lea] = [await admit('bob', 'cat', 'full'), await admit('bob', 'lea', 'light')]
+  for (const name of ['data', 'logs'])
+    await run(`volume create ${name} --size 1M --encrypt --allow lea`)
   const open = async ({ channels, membership }: typeof ann) => {
     channels
       .accept('probe')
@@ -282,6 +294,7 @@ it('a light node that a compromised one has admitted has no links until it rejoi
     return await vi.waitFor(() => ann.channels.open(membership.node, 'probe'), PATIENCE)
   }
   const [toCat, toLea] = [await open(cat), await open(lea)]
+  const overview = async () => (await mycelium('overview', '--data-dir', place.path('ann'))).stdout
   // Host processes link only with these nodes.
   const authorized = () => ann.links.standings.map(({ node }) => node)
   await eventually(async () => expect(await run('nodes')).toMatch(/^bob .*^lea /ms))
@@ -292,12 +305,28 @@ it('a light node that a compromised one has admitted has no links until it rejoi
   expect(toCat.state).not.toBe('closed')
   expect(authorized()).toContain(cat.membership.node)
   expect(revoked.match(/^\w+ is locked out/gm)).toEqual(['lea is locked out'])
-  expect(await run('nodes')).toMatch(/^lea .* locked out/m)
-  expect((await mycelium('overview', '--data-dir', place.path('ann'))).stdout).toMatch(
-    /lea is locked out, because .*\n.* rejoin.* revoke lea --reason compromised/,
-  )
+  const expectLockedOut = async () => {
+    expect(await run('nodes')).toMatch(/^lea .* locked out/m)
+    expect(await run('secrets')).toMatch(/^volume-key\/data .*lea \(locked out\)/m)
+    const verdict = await overview()
+    expect(verdict).toMatch(
+      /lea is locked out, because .*\n.* rejoin.* revoke lea --reason compromised/,
+    )
+    expect(verdict).toContain('A revoked or locked-out node knows the key of a volume (data)')
+  }
+  await eventually(() => run('secrets accept volume-key/logs'))
+  await eventually(expectLockedOut)
+
+  await first.daemon[Symbol.asyncDispose]()
+  ann = await startProbed({ place, daemons }, 'ann')
+  await eventually(expectLockedOut)
+  expect(authorized()).not.toContain(lea.membership.node)
 
   await run(`rejoin ${await token('ann', 'light')}`, 'lea')
   await eventually(() => expect(authorized()).toContain(lea.membership.node))
   expect(await run('nodes')).not.toContain('locked out')
+  expect(await run('secrets')).not.toContain('lea')
+  await eventually(async () =>
+    expect(await overview()).toContain('A revoked node knows the key of'),
+  )
 })
