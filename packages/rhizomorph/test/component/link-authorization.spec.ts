@@ -1,4 +1,10 @@
-import { createSigner, type Membership, type MemberSession, nodeIdOf } from '@mycelium/identity'
+import {
+  type Certificate,
+  createSigner,
+  type Membership,
+  type MemberSession,
+  nodeIdOf,
+} from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { createWorld } from '@mycelium/simulator'
 import { describe, expect, it } from 'vitest'
@@ -18,6 +24,8 @@ function sessionOf(node: NodeId, certificateUntil: number): MemberSession {
 class Members {
   readonly node = self
   readonly revoked = new Set<string>()
+  readonly revokedSerials = new Set<Uint8Array>()
+  readonly lastCertificates = new Map<NodeId, Certificate>()
   connected: MemberSession[] = []
   proven: (session: MemberSession) => void = () => {}
   hasNetwork = true
@@ -25,7 +33,8 @@ class Members {
   get state(): Membership['state'] {
     if (!this.hasNetwork) return undefined
     const isNodeRevoked = (key: Uint8Array): boolean => this.revoked.has(nodeIdOf(key))
-    return { isNodeRevoked } as unknown as Membership['state']
+    const isCertificateRevoked = (serial: Uint8Array): boolean => this.revokedSerials.has(serial)
+    return { isNodeRevoked, isCertificateRevoked } as unknown as Membership['state']
   }
 
   status(): ReturnType<Membership['status']> {
@@ -73,6 +82,16 @@ describe('link authorization', () => {
     members.revoked.add(peer).add(self)
     expect(standing.mayLink(peer)).toBe(false)
     expect(standing.mayLink(self)).toBe(false)
+  })
+
+  it('allows a member from before a restart, until its certificate is revoked', () => {
+    const members = new Members()
+    const [serial, notAfter] = [new Uint8Array(16), 2 ** 32]
+    members.lastCertificates.set(peer, { serial, notAfter } as Certificate)
+    const { standing } = createStanding(members)
+    expect(standing.standings).toEqual([{ node: peer, until: notAfter * 1_000 }])
+    members.revokedSerials.add(serial)
+    expect(standing.standings).toEqual([])
   })
 
   it('denies all nodes while this node is not in a network', () => {
