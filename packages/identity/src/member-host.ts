@@ -173,9 +173,7 @@ export class MemberHost implements HandshakeHost, ServiceHost {
     const session = this.sessions.prove(peer, address)
     const { audit, emit, records, logger } = this.#deps
     const { node } = session
-    records.presented.note(node, peer.envelope).catch((error: unknown) => {
-      logger.log('warn', 'members:not-stored', { why: String(error) })
-    })
+    records.presented.note(node, peer.envelope, logger)
     const { nodeType } = peer.certificate
     if (peer.mode === 'join' && this.joining === undefined) {
       audit?.append({ event: 'member:admitted', node, address, detail: { nodeType } })

@@ -70,6 +70,7 @@ const NEUTRAL: TrustSource = { historyOf: () => undefined, consensusOf: () => un
 
 /** Implements {@link Membership} by wiring records, authority, admission and the libp2p service. */
 export class MemberNode extends TypedTarget<MembershipEvents> implements Membership {
+  readonly lastCertificates: ReadonlyMap<NodeId, Certificate>
   readonly #deps: MemberNodeDeps
   readonly #records: NetworkRecords
   readonly #versions: { readonly min: number; readonly max: number }
@@ -89,6 +90,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
     const { clock, random, crypto, records, logger = SILENT, trust = NEUTRAL } = deps
     this.#deps = deps
     this.#records = records
+    this.lastCertificates = records.presented.byNode
     this.#versions = init.versions ?? { min: COMPATIBILITY_VERSION, max: COMPATIBILITY_VERSION }
     this.#sessions = new Sessions(clock)
     this.#renewal = new OwnRenewal({ records, clock, crypto, logger, renew: () => this.renew() })
@@ -212,13 +214,8 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
     return { node: this.node, network, members }
   }
 
-  get lastCertificates(): ReadonlyMap<NodeId, Certificate> {
-    return this.#records.presented.byNode
-  }
-
   isLockedOut(node: NodeId): boolean {
-    const { member, presented } = this.#records
-    return !!member && presented.isLockedOut(node, member.state, unixSecondsOf(this.#deps.clock))
+    return this.#records.presented.isLockedOut(node, this.state, unixSecondsOf(this.#deps.clock))
   }
 
   peers(): readonly PeerAddresses[] {
@@ -307,7 +304,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
   }
 
   async rotateNodeKey(): Promise<NodeId> {
-    const { own, state } = this.#member()
+    const { state } = this.#member()
     if (state.mandate) throw new UndecidedError()
     const seed = this.#deps.random.bytes(KEY_BYTES)
     const next = createSigner(seed)
@@ -319,8 +316,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
     }
     await this.#serial.run(() => this.#records.replaceKey(seed, envelope))
     const node = nodeIdOf(next.publicKey)
-    const from = nodeIdOf(own.subject)
-    this.#deps.audit?.append({ event: 'node:rotated', node: from, detail: { to: node } })
+    this.#deps.audit?.append({ event: 'node:rotated', node: this.node, detail: { to: node } })
     return node
   }
 
@@ -381,8 +377,7 @@ export class MemberNode extends TypedTarget<MembershipEvents> implements Members
   async close(): Promise<void> {
     await this.#service?.stop()
     await this.#renewal.replacing
-    await this.#serial.run(() => Promise.resolve())
-    await this.#records.presented.saved
+    await this.#serial.run(() => this.#records.presented.saved)
     await this.#deps.store[Symbol.asyncDispose]()
   }
 

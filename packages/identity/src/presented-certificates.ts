@@ -1,4 +1,4 @@
-import type { NodeId } from '@mycelium/interface'
+import type { Logger, NodeId } from '@mycelium/interface'
 import { decodeCertificate } from './core/certificate.ts'
 import { decodeEnvelope } from './core/envelope.ts'
 import { nodeIdOf } from './core/ids.ts'
@@ -51,7 +51,7 @@ export class PresentedCertificates {
   }
 
   /** Remembers a certificate at once, and stores it. Those that arrive together share a write. */
-  async note(node: NodeId, envelope: Uint8Array): Promise<void> {
+  note(node: NodeId, envelope: Uint8Array, logger: Logger): void {
     const last = this.#byNode.get(node)
     if (last && areEqual(last.envelope, envelope)) return
     this.#byNode.delete(node)
@@ -67,8 +67,9 @@ export class PresentedCertificates {
       )
       return this.#store.write('members', encodeCanonical(newest))
     })
-    this.#saved = write.catch(() => {}) // The caller gets the error.
-    await write
+    this.#saved = write.catch((error: unknown) => {
+      logger.log('warn', 'members:not-stored', { why: String(error) })
+    })
   }
 
   async clear(): Promise<void> {
@@ -78,9 +79,9 @@ export class PresentedCertificates {
   }
 
   /** Returns true if a node needs a token, because a signer of its certificate is compromised. */
-  isLockedOut(node: NodeId, state: NetworkState, now: UnixSeconds): boolean {
+  isLockedOut(node: NodeId, state: NetworkState | undefined, now: UnixSeconds): boolean {
     const own = this.#byNode.get(node)
-    if (!own?.signers.some((key) => state.isNodeCompromised?.(key))) return false
+    if (!state || !own?.signers.some((key) => state.isNodeCompromised?.(key))) return false
     if (signsAlone({ own, state }) || state.isCertificateRevoked(own.serial)) return false
     const verdict = state.checkCertificate(own.envelope, own.subject, now)
     return 'refused' in verdict && verdict.refused === 'certificate-invalid'

@@ -54,14 +54,13 @@ import type {
 } from './node-types.ts'
 import { PathRefresher, type PathsOf } from './path-refresher.ts'
 import { ProviderState } from './provider-state.ts'
+import { createRecheckTimer } from './recheck-timer.ts'
 import { RendezvousGuest } from './rendezvous-guest.ts'
 import { meetAt, Rendezvous, type RendezvousPoint } from './rendezvous.ts'
 import { SessionDialler, type SessionDiallerInit } from './session-dialler.ts'
 import { spareAmong } from './spare-addresses.ts'
 import { refuse, type TlsCredentials, type TlsInit } from './tls-sockets.ts'
 
-/** The interval at which peers' authorization is rechecked, because certificates expire. */
-const RECHECK_MS = 5_000
 /** The maximum number of connections that have finished TLS but not sent their proof. */
 const PROOFS_MAX = 64
 const LINKS_DEFAULT = 4
@@ -107,12 +106,11 @@ class IntroducedChannels implements NodeChannels {
   readonly #listeners: LinkListeners
   readonly #attempts: DirectAttempts
   readonly #ends = new AbortController()
+  readonly #recheckLater: () => void
   readonly #state = new ProviderState()
   #idleRule: IdleKeepAliveRule | undefined
   readonly #idleKeepAlive: IdleKeepAliveRule = (channel) => this.#idleRule?.(channel)
   #proofs = 0
-  #isStarted = false
-  #isRecheckDue = false
 
   constructor(deps: NodeChannelsDeps, init: NodeChannelsInit) {
     const {
@@ -145,6 +143,7 @@ class IntroducedChannels implements NodeChannels {
       { ...deps, onSocket },
       { ...init, tls: this.#tls, handshakeMs: connectMs, sessionsMax },
     )
+    this.#recheckLater = createRecheckTimer(deps.clock, this.#ends.signal, () => this.#recheck())
     this.#rendezvous = new Rendezvous(deps.clock)
     const failed = (relay: NodeId, error: unknown): void =>
       this.#log('debug', 'no rendezvous', { relay, error: String(error) })
@@ -232,7 +231,6 @@ class IntroducedChannels implements NodeChannels {
       signal,
     })
     signal.addEventListener('abort', unhandle)
-    this.#isStarted = true
     this.#recheckLater()
   }
 
@@ -266,22 +264,14 @@ class IntroducedChannels implements NodeChannels {
   }
 
   /** Ends the channels of nodes that are no longer authorized, even if nothing listens here. */
-  #recheckLater(): void {
-    if (this.#isRecheckDue || this.#ends.signal.aborted) return
-    this.#isRecheckDue = true
-    const { clock, trust } = this.#deps
-    const cancel = clock.schedule(clock.now() + RECHECK_MS, () => {
-      this.#isRecheckDue = false
-      this.#ends.signal.removeEventListener('abort', cancel)
-      for (const { remote } of this.channels) {
-        if (!trust.mayLink(remote))
-          this.drop(remote, new Error(`${remote} is no longer authorized`))
-      }
-      this.#rendezvous.drop((node) => !trust.mayLink(node))
-      if (this.#isStarted) this.#listeners.setListening(this.#init.isListening?.() ?? true)
-      if (this.#isStarted || this.#opened.size > 0) this.#recheckLater()
-    })
-    this.#ends.signal.addEventListener('abort', cancel, { once: true })
+  #recheck(): boolean {
+    const { trust } = this.#deps
+    for (const { remote } of this.channels) {
+      if (!trust.mayLink(remote)) this.drop(remote, new Error(`${remote} is no longer authorized`))
+    }
+    this.#rendezvous.drop((node) => !trust.mayLink(node))
+    if (this.#state.isStarted) this.#listeners.setListening(this.#init.isListening?.() ?? true)
+    return this.#state.isStarted || this.#opened.size > 0
   }
 
   // ---- the opening side

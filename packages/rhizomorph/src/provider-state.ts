@@ -6,7 +6,13 @@ import { signalOf } from './arguments.ts'
 export class ProviderState {
   #starting: Promise<void> | undefined
   #stopping: Promise<unknown> | undefined
+  #isStarted = false
   #hasLateChannels = false
+
+  /** True once a start has succeeded. */
+  get isStarted(): boolean {
+    return this.#isStarted
+  }
 
   get isStopped(): boolean {
     return this.#stopping !== undefined
@@ -23,6 +29,7 @@ export class ProviderState {
       throw error
     })
     await this.#starting
+    this.#isStarted = true
   }
 
   /** Notes that a channel is being opened. After `stop`, releases have allowed that. */
