@@ -75,7 +75,8 @@ export class PresentedCertificates {
   async clear(): Promise<void> {
     this.#byNode.clear()
     await this.#saved
-    await this.#store.remove('members')
+    // A store that was written for an earlier release may refuse this name, and has no such record.
+    await this.#store.remove('members').catch(() => {})
   }
 
   /** Returns true if a node needs a token, because a signer of its certificate is compromised. */
