@@ -102,7 +102,7 @@ export default {
         pathNot: [
           '^packages/$1/',
           '^packages/[^/]+/src/(?:index|cli|core|disposal|events|testing)[.]ts$',
-          '^packages/interface/src/(?:arguments|errors|ipv4|mirror|net|serial|streams|system|tar)[.]ts$',
+          '^packages/interface/src/(?:arguments|cpu-group|errors|ipv4|mirror|net|serial|streams|system|tar)[.]ts$',
           '^packages/identity/src/x509[.]ts$',
           '^packages/storage/src/engine[.]ts$',
           '^packages/setup/src/firewall[.]ts$',
