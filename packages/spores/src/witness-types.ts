@@ -40,4 +40,11 @@ export interface ThirdDeps {
    * @default never
    */
   readonly leavesVoteFree?: () => boolean
+  /**
+   * Returns true for a node that has been removed from the network. The other machine of the pair
+   * then takes a free vote at once, before a removed leader notices that it is cut off. A removed
+   * machine takes none.
+   * @default no node is revoked
+   */
+  readonly isRevoked?: (node: NodeId) => boolean
 }

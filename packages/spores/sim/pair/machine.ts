@@ -66,6 +66,8 @@ export class Machine {
   readonly raftId: RaftId
   readonly disk: SimulatedDisk
   readonly marks: Map<RaftId, RecordBytes> = new Map<RaftId, RecordBytes>()
+  /** The nodes of whose revocation this machine knows. */
+  readonly revoked: Set<NodeId> = new Set()
   places: readonly SimWitness[]
   /** If true, the machine restarts as an older release without witness voters. */
   isOld = false
@@ -171,6 +173,7 @@ export class Machine {
       crypto,
       transport,
       signer: this.#signer,
+      isRevoked: (node) => this.revoked.has(node),
       network: networkIdOf(crypto, new Uint8Array(32)),
       places: () =>
         this.places.map((one) => ({

@@ -59,6 +59,8 @@ export class StateManager implements AsyncDisposable {
     const crypto = createCrypto()
     const places = () => this.keptPlaces.usable
     const leavesVoteFree = (): boolean => deps.workload?.shutdownPhase?.() === 'flush'
+    const isRevoked = (node: NodeId): boolean =>
+      node === membership.node ? this.isRevoked() : this.#isRevoked(node)
     this.primary = createPrimary(
       {
         clock,
@@ -72,7 +74,14 @@ export class StateManager implements AsyncDisposable {
           return sites?.isLossSurvived ? sites.byNode.get(node) : undefined
         },
         watchMachine: (...watch) => deps.links.watchMachine(...watch),
-        third: { signer: deps.signer, crypto, network: network.id, places, leavesVoteFree },
+        third: {
+          signer: deps.signer,
+          crypto,
+          network: network.id,
+          places,
+          leavesVoteFree,
+          isRevoked,
+        },
         policy: createWritePolicy({
           crypto,
           network: network.id,

@@ -26,7 +26,7 @@ export class Absence {
   #downAt: MonotonicMs = Infinity
   #silentMs = 0
   #isLeader = false
-  #isReportedStuck = false
+  #isReportedOut = false
 
   constructor({ electionMs }: { readonly electionMs: number }, now: MonotonicMs) {
     this.#electionMs = electionMs
@@ -35,7 +35,7 @@ export class Absence {
 
   get isAlone(): boolean {
     const patience = this.#isLeader ? LEADER_PATIENCE : OTHERS_PATIENCE
-    const isStuck = this.#isReportedStuck || this.#disk.ms >= STUCK_PATIENCE * this.#electionMs
+    const isStuck = this.#isReportedOut || this.#disk.ms >= STUCK_PATIENCE * this.#electionMs
     const isDown = this.#countedAt >= this.#downAt + (this.#isLeader ? 0 : LEADER_HEAD_START_MS)
     return isStuck || isDown || this.#silentMs >= patience * this.#electionMs
   }
@@ -52,9 +52,9 @@ export class Absence {
     this.#downAt = isDown ? now : Infinity
   }
 
-  /** Records whether the other machine reports that its disk hangs. Only it knows, if it leads. */
-  reported(isStuck: boolean): void {
-    this.#isReportedStuck = isStuck
+  /** Records whether the other machine is known to be of no use: revoked, or with a hung disk. */
+  reported(isOut: boolean): void {
+    this.#isReportedOut = isOut
   }
 
   /** Records that the other machine has announced its shutdown. */

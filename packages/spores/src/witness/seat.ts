@@ -7,6 +7,7 @@ import type { LogStorage, RaftStatus } from '@mycelium/raft'
 import { durableEnd } from '@mycelium/raft/core'
 import { OFFER_PATIENCE_MS } from '../constants.ts'
 import { Absence } from '../core/absence.ts'
+import { nodeOf } from '../core/leader-membership.ts'
 import { LentVote, NO_ENTRY } from '../core/lent-vote.ts'
 import type { SeatReport, Trouble } from '../core/pair-standing.ts'
 import { WitnessPoller, type Visit } from '../core/witness-poller.ts'
@@ -136,7 +137,8 @@ export class Seat {
     this.#isSettled = voters.includes(third) && votersOutgoing.length === 0
     this.#slowest.tick(now)
     this.#hungAt = isDiskHung ? (this.#hungAt ?? now) : undefined
-    this.absence.reported(theirs?.trouble?.why === 'disk-stuck')
+    const isRevoked = (id: string): boolean => this.#deps.isRevoked?.(nodeOf(id)) === true
+    this.absence.reported(theirs?.trouble?.why === 'disk-stuck' || isRevoked(other))
     this.absence.tick(leader === self ? { match, durable: durable.index } : undefined, now)
     const { isAlone } = this.absence
     // A machine that hears nobody may itself be cut off.
@@ -150,7 +152,8 @@ export class Seat {
       const log = { durable, agreed, match, matchTerm }
       // With separate copies each machine would win, and with a hung disk this one would only block
       // the other.
-      const isFit = !this.probes.isApart && !isDiskHung && this.#deps.leavesVoteFree?.() !== true
+      const isWilling = this.#deps.leavesVoteFree?.() !== true && !isRevoked(self)
+      const isFit = !this.probes.isApart && !isDiskHung && isWilling
       const pair = { isAlone, isFit, isDiskHung, isWitnessHealthy }
       this.vote.tick({ leader, term, ...log, ...pair, unixMs: this.#unixMs }, now)
     }
