@@ -12,17 +12,13 @@ import type { KnownSecret } from '@mycelium/component/core'
 import { diskRefusalOf } from '@mycelium/disk'
 import {
   type CreateCodeInit,
-  createSystemRandom,
   IdentityWriteError,
   MemberAlreadyError,
   NotMemberError,
-  packIdentity,
-  readAudit,
   type TokenInfo,
 } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
-import { verifyAuditFolder } from './audit-folder.ts'
 import { keepFormerKey, type NodeParts, offlineContextOf } from './node-parts.ts'
 
 /** What these commands need of a daemon, or of a process that opened the node for one command. */
@@ -163,27 +159,19 @@ export const MEMBERSHIP_HANDLERS: MembershipHandlers = {
     else await membership.rotateIsolationKey()
     return identityOf(executor)
   },
-  'identity.backup': async ({ parts }, { passphrase }) => {
-    if (!parts.membership.status().network) throw new NotMemberError()
-    const random = createSystemRandom()
-    const packed = await packIdentity({ store: parts.store, random }, { passphrase })
-    return { backup: Buffer.from(packed).toString('base64') }
-  },
+  'identity.backup': async ({ parts }, input) =>
+    await (await import('./back-up-identity.ts')).backUpIdentity(parts, input),
   'identity.restore': () => {
     // A restore needs exclusive access to the identity; see `restoreIdentity`.
     return Promise.reject(new NotReadyError('stop the node before restoring a backup'))
   },
   'audit.show': async ({ parts }, { last }) => {
     await flushIfPossible(parts)
-    const entries: ResultOf<NodeCommands['audit.show']>['entries'] = []
-    for await (const { isSigned: _, ...entry } of readAudit(parts.auditFolder)) {
-      entries.push({ ...entry, detail: entry.detail && { ...entry.detail } })
-      if (entries.length > last) entries.shift()
-    }
-    return { entries }
+    return await (await import('./read-audit.ts')).readLastEntries(parts.auditFolder, last)
   },
   'audit.verify': async ({ parts }) => {
     await flushIfPossible(parts)
+    const { verifyAuditFolder } = await import('./read-audit.ts')
     return await verifyAuditFolder(parts.auditFolder, parts.membership.publicKey)
   },
 }

@@ -19,7 +19,7 @@ import {
   type QemuVersion,
 } from '../core/qemu-probe.ts'
 import { NoQemuError, QemuFeatureError, QemuStartError, QemuVersionError } from '../errors.ts'
-import { connectQmp, type QmpClient } from '../qmp/client.ts'
+import type { QmpClient } from '../qmp/client.ts'
 import { createProbeSpawner, type QemuSpawner } from './spawner.ts'
 
 export interface QemuProbeInit extends AbortOptions {
@@ -112,6 +112,8 @@ export async function queryQemu<Answer>(
   options: AbortOptions & { readonly spawner?: QemuSpawner },
   use: (qmp: QmpClient) => Promise<Answer>,
 ): Promise<Answer> {
+  // Every daemon probes, but one without QEMU never gets here.
+  const { connectQmp } = await import('../qmp/client.ts')
   const limit = AbortSignal.timeout(ASK_LIMIT_MS)
   const signal = options.signal ? AbortSignal.any([options.signal, limit]) : limit
   const args = [
