@@ -14,7 +14,7 @@ export interface KnownSecret {
   readonly title: string
   readonly fix: string
   readonly nodes: string[]
-  /** Those of the nodes that are only locked out, and so may rejoin. */
+  /** The nodes in `nodes` that are only locked out, and so may rejoin. */
   readonly lockedOut?: string[] | undefined
   /** True if one of the nodes was revoked as compromised. */
   readonly isCompromised: boolean

@@ -288,7 +288,7 @@ export const PROJECT_COMMANDS = {
           .optional(),
         /** Warnings with remedies, such as why the guest runs more slowly than it could. */
         warnings: lines.optional(),
-        /** As in `vm.plan`. */
+        /** The warnings of `vm.plan` about memory that other programs use. */
         crowded: lines.optional(),
         /** As in `vm.plan`. Absent if the project already has a guest. */
         hashPauseMs: z.int().optional(),

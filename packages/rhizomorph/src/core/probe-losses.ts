@@ -7,7 +7,7 @@ const BRIEF_MS = 2_000
 
 /** Remembers how many probes in a row the path to a live machine has recently lost. */
 export class ProbeLosses {
-  /** At index `n`, until when a loss of more than `n` probes is remembered. */
+  /** Entry `n` is the time until which a loss of more than `n` probes is remembered. */
   readonly #untils = Array<MonotonicMs>(LOSSES_MAX).fill(-Infinity)
   #downAt: MonotonicMs = Infinity
 
