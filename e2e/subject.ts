@@ -14,6 +14,7 @@ export type Need =
   | CondaSet
   | 'acme'
   | 'arm64'
+  | 'arm64-guest'
   | 'browser'
   | 'ceph'
   | 'curl'

@@ -314,6 +314,17 @@ export const SUBJECTS: readonly Subject[] = [
     },
   },
   kvm('kvm', 'debian-13', tap('check:kvm')),
+  {
+    name: 'kvm-arm64',
+    packages: ['endophyte', 'ram', 'vms', 'compose', 'images'],
+    needs: ['root', 'qemu', 'mmdebstrap', 'arm64-guest'],
+    reads: ['e2e/kvm/**'],
+    short: {
+      covers: 'a guest starts under KVM in an emulated arm64 machine',
+      steps: [tap('test:kvm-arm64')],
+    },
+    long: { covers: 'a project on two hosts there, through a pulled plug' },
+  },
   kvm('kvm-debian-12', 'debian-12'),
   kvm('kvm-no-uffd', 'no-userfaultfd'),
   {

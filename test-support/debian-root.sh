@@ -1,9 +1,10 @@
 #!/bin/sh
-# usage: debian-root.sh FOLDER PACKAGE,... [SUITE [VARIANT]]
+# usage: debian-root.sh FOLDER PACKAGE,... [SUITE [VARIANT [ARCHITECTURE]]]
 #
 # Installs Debian with these packages into FOLDER. The suite is bookworm by default, and the variant
 # of mmdebstrap(1) is minbase. The packages come from the server that apt has for Debian, or else
-# from mmdebstrap's own. Run it as root, in a mount namespace that ends with it.
+# from mmdebstrap's own. Run it as root, in a mount namespace that ends with it. A foreign
+# architecture needs the variant `extract`, which runs none of the packages' programs.
 set -eu
 suite=${3:-bookworm}
 if ! command -v mmdebstrap >/dev/null; then
@@ -20,5 +21,6 @@ small_initrd='cd "$1" && mkdir -p etc/initramfs-tools/conf.d usr/share/initramfs
   printf "%s\n" MODULES=list COMPRESS=gzip >etc/initramfs-tools/conf.d/small &&
   printf "%s\n" virtio_pci virtio_blk ext4 crc32c_generic >usr/share/initramfs-tools/modules.d/disk'
 log=$(mmdebstrap --variant="${4:-minbase}" --include="$2" --dpkgopt=force-unsafe-io \
+  ${5:+"--architectures=$5"} \
   --essential-hook="$small_initrd" "$suite" "$1" ${mirror:+"deb $mirror $suite main"} 2>&1) ||
   { echo "$log" | tail -n 5 >&2 && exit 1; }

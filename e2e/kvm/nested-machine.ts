@@ -14,7 +14,7 @@ import { type System, VENDORS } from './systems.ts'
 /** The cloud kernel has KVM too, and it installs and boots much faster than the generic one. */
 const PACKAGES =
   'systemd-sysv,udev,dbus,kmod,linux-image-cloud-amd64,qemu-system-x86,iproute2,libatomic1'
-const INSTALLER = 'test-support/debian-root.sh'
+export const INSTALLER = 'test-support/debian-root.sh'
 const QEMU_WRAPPER = '/opt/qemu-without-vme'
 const QEMU_FETCHER = 'test-support/fetch-qemu.ts'
 
@@ -67,7 +67,7 @@ export interface Debian {
 }
 
 /** Makes a directory in the cache of guests, which all checkouts share, once for each recipe. */
-async function cached(
+export async function cached(
   kind: string,
   recipe: readonly string[],
   make: (directory: string) => void,
@@ -77,14 +77,15 @@ async function cached(
   return await cache.getOrBuild(name, (directory) => Promise.resolve(make(directory)))
 }
 
-const sourceOf = (file: string): string => readFileSync(join(root, file), 'utf8')
+export const sourceOf = (file: string): string => readFileSync(join(root, file), 'utf8')
+
+export const filesIn = (directory: string): Debian => ({
+  disk: join(directory, 'disk'),
+  kernel: join(directory, 'kernel'),
+  initrd: join(directory, 'initrd'),
+})
 
 export async function installDebian(suite: System['suite']): Promise<Debian> {
-  const filesIn = (directory: string): Debian => ({
-    disk: join(directory, 'disk'),
-    kernel: join(directory, 'kernel'),
-    initrd: join(directory, 'initrd'),
-  })
   const recipe = [PACKAGES, UNIT, QEMU_WRAPPER, sourceOf(INSTALLER)]
   const installed = await cached(`kvm-${suite}`, recipe, (directory) => {
     console.log(`# installing Debian ${suite}`)
@@ -123,13 +124,10 @@ export interface BootInit {
   readonly hasSecondCpu: boolean
 }
 
-/** Boots the machine, and yields what the test in it prints. Its disks forget all writes. */
+/** Boots the machine, and yields what the test in it prints. */
 export function boot(init: BootInit): AsyncIterable<string> {
-  const { emulator, debian, payload, directory, consoleLog, timeoutMs } = init
-  const workaround = join(directory, 'inject-once.so')
+  const workaround = join(init.directory, 'inject-once.so')
   runTool('gcc', ['-O2', '-shared', '-fPIC', 'e2e/kvm/programs/inject-once.c', '-o', workaround])
-  const drive = (file: string): string =>
-    `file=${file.replaceAll(',', ',,')},format=raw,if=virtio,snapshot=on`
   const kernelArguments = [
     ...['root=/dev/vda', 'rw', 'console=ttyS0', 'quiet', 'panic=-1', 'mitigations=off'],
     'init_on_alloc=0', // Debian's kernel would clear each page that it allocates for itself.
@@ -137,24 +135,37 @@ export function boot(init: BootInit): AsyncIterable<string> {
     ...['cryptomgr.notests', 'systemd.condition_needs_update=0', 'systemd.condition_first_boot=0'],
     ...UNUSED_UNITS.map((unit) => `systemd.mask=${unit}`),
   ]
+  return emulate({ ...init, kernelArguments, environment: { LD_PRELOAD: workaround } }, [
+    // Each device costs the emulated boot a driver.
+    ...['-M', 'q35,sata=off,smbus=off,i8042=off', '-m', '4096', '-cpu', CPU],
+    ...(init.hasSecondCpu ? SECOND_CPU : []),
+    ...['-serial', `file:${init.consoleLog}`, '-serial', 'stdio'],
+  ])
+}
+
+export interface EmulateInit extends Omit<BootInit, 'consoleLog' | 'hasSecondCpu'> {
+  readonly kernelArguments: readonly string[]
+  readonly environment?: Readonly<Record<string, string>>
+}
+
+/** Runs the emulator with this hardware, and yields its output. The disks forget all writes. */
+export function emulate(init: EmulateInit, hardware: readonly string[]): AsyncIterable<string> {
+  const { emulator, debian, payload, directory, kernelArguments, timeoutMs } = init
+  const drive = (file: string): string =>
+    `file=${file.replaceAll(',', ',,')},format=raw,if=virtio,snapshot=on`
   // setpriv makes the machine die with this process.
   const machine = spawn(
     'setpriv',
     [
       ...['--pdeathsig', 'KILL', emulator],
-      ...['-nodefaults', '-display', 'none', '-no-reboot', '-m', '4096'],
-      // Each device costs the emulated boot a driver.
-      ...['-M', 'q35,sata=off,smbus=off,i8042=off'],
-      ...['-accel', 'tcg', '-cpu', CPU],
-      ...(init.hasSecondCpu ? SECOND_CPU : []),
+      ...['-nodefaults', '-display', 'none', '-no-reboot', '-accel', 'tcg', ...hardware],
       // The clock counts instructions, so no timeout expires because this host is slow or busy.
       ...['-icount', 'shift=0,sleep=off'],
-      ...['-serial', `file:${consoleLog}`, '-serial', 'stdio'],
       ...['-drive', drive(debian.disk), '-drive', drive(payload)],
       ...['-kernel', debian.kernel, '-initrd', debian.initrd, '-append', kernelArguments.join(' ')],
     ],
     {
-      env: { ...process.env, LD_PRELOAD: workaround, TMPDIR: directory },
+      env: { ...process.env, ...init.environment, TMPDIR: directory },
       stdio: ['ignore', 'pipe', 'inherit'],
       timeout: timeoutMs,
     },

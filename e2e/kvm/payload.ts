@@ -39,7 +39,7 @@ export async function makePayload(plan: Plan, directory: string): Promise<string
   }
   writeFileSync(join(files, 'plan.json'), JSON.stringify(plan))
   copyToCache(await prepareGuestImage(), files)
-  await bundleTest(join(files, 'mycelium/dist/kvm-test.js'))
+  await bundleTest('inside/main.ts', files)
   compileStatic('qemu-without-vme.c', join(files, 'qemu-without-vme'))
   assemblePageToucher(files)
   await compilePageReporter(files)
@@ -66,20 +66,22 @@ export function assemblePageToucher(directory: string): string {
 }
 
 /** The machine has no network, so it gets the files that guests boot from this host. */
-function copyToCache({ kernelPath, initrdPath }: GuestFiles, files: string): void {
-  for (const entry of [dirname(kernelPath), dirname(initrdPath)]) {
-    cpSync(entry, join(files, 'cache/mycelium', basename(entry)), { recursive: true })
+export function copyToCache(guest: GuestFiles, files: string, ...others: readonly string[]): void {
+  for (const entry of [guest.kernelPath, guest.initrdPath, ...others].map(dirname)) {
+    const target = join(files, 'cache/mycelium', basename(entry))
+    cpSync(entry, target, { recursive: true, verbatimSymlinks: true })
   }
 }
 
 /** Bundles the test beside the product's bundle, where it finds the same addons, guard and shim. */
-async function bundleTest(file: string): Promise<void> {
+export async function bundleTest(entry: string, files: string): Promise<void> {
+  const dir = join(files, 'mycelium/dist')
   await build({
-    input: join(import.meta.dirname, 'inside/main.ts'),
+    input: join(import.meta.dirname, entry),
     platform: 'node',
     resolve: { conditionNames: ['@mycelium/source', 'node', 'default'] },
     logLevel: 'silent',
-    output: { dir: dirname(file), entryFileNames: basename(file), chunkFileNames: 'kvm-[hash].js' },
+    output: { dir, entryFileNames: 'kvm-test.js', chunkFileNames: 'kvm-[hash].js' },
   })
 }
 

@@ -5,14 +5,14 @@
  *
  * Without options it runs every part on every system; systems.ts lists both.
  */
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { argumentFault } from '../../test-support/system.ts'
 import { describeScanCosts } from './inside/tracking.ts'
 import { boot, fetchEmulator, installDebian, RUNS } from './nested-machine.ts'
 import { assemblePageToucher, makePayload } from './payload.ts'
-import { END_LINE, PARTS, type Plan, SYSTEMS, type SystemName } from './systems.ts'
+import { endResults, forwardResults, inDirectory } from './run.ts'
+import { PARTS, type Plan, SYSTEMS, type SystemName } from './systems.ts'
 
 const NAMES = Object.keys(SYSTEMS) as SystemName[]
 const USAGE = `usage: npm run test:kvm -- [--system NAME]... [--part NAME]...
@@ -20,13 +20,6 @@ systems: ${NAMES.join(', ')}
 parts: ${PARTS.join(', ')}`
 /** The bound on one part, only so that a hang ends. The longest takes 13 minutes of CPU time. */
 const PART_TIMEOUT_MS = 60 * 60_000
-
-let results = 0
-
-function report(isOk: boolean, name: string): void {
-  console.log(`${isOk ? 'ok' : 'not ok'} ${++results} - ${name}`)
-  if (!isOk) process.exitCode = 1
-}
 
 function readArguments(): { systems: readonly SystemName[]; parts: Plan['parts'] } {
   const pick = <Name extends string>(all: readonly Name[], given: readonly string[] = all) => {
@@ -49,17 +42,6 @@ function readArguments(): { systems: readonly SystemName[]; parts: Plan['parts']
   }
 }
 
-/** Runs `work` with a directory that is removed afterwards. */
-async function inDirectory(work: (directory: string) => Promise<void>): Promise<void> {
-  mkdirSync(RUNS, { recursive: true })
-  const directory = mkdtempSync(join(RUNS, 'run-'))
-  try {
-    await work(directory)
-  } finally {
-    rmSync(directory, { recursive: true })
-  }
-}
-
 async function runPlan(plan: Plan, directory: string): Promise<void> {
   const emulator = await fetchEmulator()
   const debian = await installDebian(SYSTEMS[plan.system].suite)
@@ -68,14 +50,7 @@ async function runPlan(plan: Plan, directory: string): Promise<void> {
   const timeoutMs = plan.parts.length * PART_TIMEOUT_MS
   const hasSecondCpu = plan.parts.includes('vendors')
   const init = { emulator, debian, payload, directory, consoleLog, timeoutMs, hasSecondCpu }
-  let isDone = false
-  for await (const line of boot(init)) {
-    const [, verdict, name] = /^(ok|not ok) - (.*)$/.exec(line) ?? []
-    if (line === END_LINE) isDone = true
-    else if (verdict !== undefined) report(verdict === 'ok', `${plan.system}: ${name}`)
-    else console.log(line.startsWith('# ') ? line : `# ${line}`)
-  }
-  if (!isDone) report(false, `${plan.system}: the machine ended early; see ${consoleLog}`)
+  await forwardResults(boot(init), plan.system, consoleLog)
 }
 
 const { systems, parts } = readArguments()
@@ -100,5 +75,5 @@ if (process.getuid?.() !== 0 || process.arch !== 'x64') {
       for (const line of lines) console.log(`# ${line}`)
     })
   }
-  console.log(`1..${results}`)
+  endResults()
 }
