@@ -108,8 +108,11 @@ it(
     const registered = await service('register', 'db', '--timeout', '60', '--', '/bin/true', '-q')
     expect(registered.stdout).toBe('registered db/default: passing\n')
     await service('register', 'web', '--endpoint', 'a'.repeat(256))
-    const large = await service('register', 'more', '--endpoint', 'a'.repeat(256))
-    expect(large).toMatchObject(refusal('must fit into 512 bytes'))
+    // This one does not fit into the node's entry.
+    await service('register', 'more', '--endpoint', 'a'.repeat(256))
+    await comesTo(['service', 'find', 'more', ...at('n')], { instances: [{ source: 'primary' }] })
+    expect((await mycelium('status', ...at('n'))).stdout).toContain('need a quorum: more')
+    await service('deregister', 'more')
     expect(await service('register', 'x', '--', '/bin/sh')).toMatchObject(refusal('probePrograms'))
     expect(await service('register', 'x', '--tcp', 'x')).toMatchObject(refusal('HOST:PORT'))
     expect(await service('register', 'x', 'x:1')).toMatchObject(refusal('with --endpoint'))

@@ -44,6 +44,15 @@ export interface LocalInstancesDeps {
   readonly changed: () => void
 }
 
+export interface LocalInstancesInit {
+  /**
+   * How many instances there may be. The caller publishes those that do not fit into the node's
+   * entry in another way.
+   * @default as many as fit into the entry
+   */
+  readonly instancesMax?: number
+}
+
 interface Slot {
   entry: InstanceEntry
   monitor?: HealthMonitor
@@ -51,11 +60,13 @@ interface Slot {
 
 export class LocalInstances implements AsyncDisposable {
   readonly #deps: LocalInstancesDeps
+  readonly #instancesMax: number | undefined
   readonly #slots = new Map<string, Slot>()
   #isStopped = false
 
-  constructor(deps: LocalInstancesDeps) {
+  constructor(deps: LocalInstancesDeps, { instancesMax }: LocalInstancesInit = {}) {
     this.#deps = deps
+    this.#instancesMax = instancesMax
   }
 
   /** The instances as they are published. */
@@ -76,7 +87,7 @@ export class LocalInstances implements AsyncDisposable {
    * Adds an instance, or replaces the one of that name. Resolves after its first probe. Until then
    * it is failing, unless it replaces a passing one at the same endpoints.
    *
-   * @throws {RangeError} if the registration is invalid, or does not fit into the node's entry
+   * @throws {RangeError} if the registration is invalid, or there is no room for it
    */
   async register(service: string, registration: Registration): Promise<LocalInstance> {
     if (this.#isStopped) throw new TypeError('discovery must be running, got a stopped one')
@@ -125,14 +136,23 @@ export class LocalInstances implements AsyncDisposable {
       health: probe ? 'failing' : 'unchecked',
     }
     const others = this.entries.filter((one) => one.service !== service || one.name !== name)
-    const bytes = servicesBytes([...others, entry])
+    this.#checkRoom([...others, entry])
+    return { entry, probe }
+  }
+
+  #checkRoom(all: readonly InstanceEntry[]): void {
+    const countMax = this.#instancesMax
+    if (countMax !== undefined) {
+      if (all.length <= countMax) return
+      throw new RangeError(`a node has at most ${countMax} instances: deregister one`)
+    }
+    const bytes = servicesBytes(all)
     if (bytes > SERVICES_BYTES_MAX) {
       throw new RangeError(
         `the instances of one node must fit into ${SERVICES_BYTES_MAX} bytes, got ${bytes}: ` +
           'shorten their names and endpoints, or deregister one',
       )
     }
-    return { entry, probe }
   }
 
   #monitor(slot: Slot, config: ProbeConfig): HealthMonitor {

@@ -6,7 +6,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createSystemClock } from '@mycelium/interface/system'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { LocalInstances, type Registration } from '../../src/discovery/local-instances.ts'
+import {
+  LocalInstances,
+  type LocalInstancesInit,
+  type Registration,
+} from '../../src/discovery/local-instances.ts'
 import { probe } from '../../src/discovery/probe.ts'
 import { SERVICES_BYTES_MAX, servicesBytes } from '../../src/discovery/services-budget.ts'
 
@@ -14,13 +18,16 @@ const PATIENT = { timeoutMs: 60_000 }
 const WAIT = { timeout: 30_000, interval: 10 }
 
 /** Returns the instances, and their health after each reported change. */
-function createInstances() {
+function createInstances(init?: LocalInstancesInit) {
   const changes: string[] = []
-  const instances: LocalInstances = new LocalInstances({
-    clock: createSystemClock(),
-    logger: { log: () => {} },
-    changed: () => void changes.push(instances.entries.map(({ health }) => health).join()),
-  })
+  const instances: LocalInstances = new LocalInstances(
+    {
+      clock: createSystemClock(),
+      logger: { log: () => {} },
+      changed: () => void changes.push(instances.entries.map(({ health }) => health).join()),
+    },
+    init,
+  )
   onTestFinished(() => instances[Symbol.asyncDispose]())
   return { instances, changes }
 }
@@ -130,4 +137,12 @@ it('refuses an instance that does not fit into the entry', async () => {
   await instances.register('web', padded(fitting))
   await expect(instances.register('web', padded(fitting + 1))).rejects.toThrow('512 bytes, got 513')
   expect(instances.list()[1]?.endpoints).toEqual(padded(fitting).endpoints)
+})
+
+it('limits only the number of instances if it is given one', async () => {
+  const { instances } = createInstances({ instancesMax: 3 })
+  const large = (name: string) => ({ name, endpoints: ['a'.repeat(256)] })
+  for (const name of ['a', 'b', 'c', 'c']) await instances.register('web', large(name))
+  await expect(instances.register('web', large('d'))).rejects.toThrow('at most 3 instances')
+  expect(instances.entries.map(({ name }) => name)).toEqual(['a', 'b', 'c'])
 })

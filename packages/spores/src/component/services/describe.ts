@@ -6,6 +6,9 @@ import type { OwnInstance } from './commands.ts'
 import type { ServicesContext } from './context.ts'
 import type { ServicesReconciler } from './reconciler.ts'
 
+/** How many services a finding names. */
+const NAMED_MAX = 5
+
 /** Describes one instance of this node. */
 export function describeInstance(
   { keptPlaces, network, membership }: ServicesContext,
@@ -44,7 +47,9 @@ export function findingsOf(
   { omitted }: ServicesReconciler,
   problems: ReadonlyMap<string, string>,
 ): Finding[] {
-  const services = omitted.map(({ service }) => service).join(', ')
+  const named = omitted.slice(0, NAMED_MAX).map(({ service }) => service)
+  const more = omitted.length > NAMED_MAX ? ` and ${omitted.length - NAMED_MAX} more` : ''
+  const services = named.join(', ') + more
   return [
     ...[...problems].map(([what, reason]) => FINDINGS['service-not-restored']({ what, reason })),
     ...(omitted.length > 0 ? [FINDINGS['services-not-gossiped']({ services })] : []),

@@ -8,6 +8,8 @@ import { RESERVED_PREFIX, type ServicesContext } from './context.ts'
 
 /** How often the offers of other components and the Raft group are polled. */
 const POLL_INTERVAL_MS = 1_000
+/** The most instances that one node registers. Every member keeps a copy of each one's record. */
+const INSTANCES_MAX = 512
 
 export class ServicesReconciler {
   /** The registered instances. */
@@ -19,7 +21,10 @@ export class ServicesReconciler {
 
   constructor(context: ServicesContext) {
     this.#context = context
-    this.local = new LocalInstances({ ...context, changed: () => void this.publish() })
+    this.local = new LocalInstances(
+      { ...context, changed: () => void this.publish() },
+      { instancesMax: INSTANCES_MAX },
+    )
   }
 
   /** The registered instances, followed by those that only the setting `services` gives. */
