@@ -305,11 +305,12 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'kubernetes',
-    packages: ['kubernetes', 'cni', 'csi', 'etcd'],
+    packages: ['kubernetes', 'cni', 'csi', 'etcd', 'compose'],
     needs: ['root', 'qemu', 'pods', 'stock-programs'],
+    reads: ['docs/how-to/move-to-kubernetes.md'],
     short: { covers: 'a cluster of three machines through a power failure', isExclusive: true },
     long: {
-      covers: 'a recovery after all machines are lost, and 1,000 services',
+      covers: 'a recovery after all machines are lost, 1,000 services, and moving a project',
       isExclusive: true,
     },
   },

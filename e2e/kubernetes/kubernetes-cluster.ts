@@ -56,10 +56,17 @@ export class Cluster {
     this.#signal = signal
   }
 
-  /** Forms the cluster, runs `use`, tears it down, and exits, with code 1 if anything failed. */
-  async runAndExit(use: () => Promise<void>): Promise<never> {
+  /**
+   * Forms the cluster, runs `use`, tears it down, and exits, with code 1 if anything failed.
+   * @param enabled - the machines that run Kubernetes from the start
+   */
+  async runAndExit(
+    use: () => Promise<void>,
+    enabled: readonly KubernetesMachine[] = this.machines,
+  ): Promise<never> {
     try {
       await this.#form()
+      if (enabled.length > 0) await this.enable(enabled)
       await use()
     } catch (error) {
       await this.#describe()
@@ -79,7 +86,6 @@ export class Cluster {
     const { token } = await this.typedOn.node.command('token.create', { nodeType: 'rhizomorph' })
     await this.outsider.node.join(token)
     this.outsider.node.up()
-    await this.enable(machines)
   }
 
   /** Enables Kubernetes on members of the network, and waits until their Nodes are ready. */
@@ -94,11 +100,16 @@ export class Cluster {
     writeFileSync(join(this.folder, 'kubeconfig'), kubeconfig, { mode: 0o600 })
     for (const machine of machines) {
       await this.until(`Kubernetes runs on ${machine.name}`, () => this.mustRun(machine), since)
-      await this.until('', () => machine.run([...CTR, 'images', 'import', images]))
+      await this.importImages(machine, images)
     }
     const nodes = machines.map(({ name }) => `node/${name}`)
     const areReady = () => this.kubectl('wait --for=condition=Ready', ...nodes)
     await this.until('all Nodes are ready', areReady, since)
+  }
+
+  /** Gives a machine the images of an archive, as soon as its containerd runs. */
+  async importImages(machine: KubernetesMachine, archive: string): Promise<void> {
+    await this.until('', () => machine.run([...CTR, 'images', 'import', archive]))
   }
 
   status({ node }: KubernetesMachine) {
@@ -151,8 +162,8 @@ export class Cluster {
   async #describe(): Promise<void> {
     const looks = [
       ...this.machines.map(async (machine) => JSON.stringify(await this.status(machine))),
-      this.kubectl('get nodes,pods,pvc,endomycete -o wide'),
-      this.kubectl('get events --field-selector type=Warning'),
+      this.kubectl('get nodes,pods,pvc,endomycete -A -o wide'),
+      this.kubectl('get events -A --field-selector type=Warning'),
     ]
     for (const look of looks.map((one) => one.catch(String))) console.log(await look)
   }

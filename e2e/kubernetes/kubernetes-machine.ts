@@ -1,6 +1,6 @@
 /** Simulates a Kubernetes machine in namespaces. On the real machine, it changes only cgroups. */
 import assert from 'node:assert/strict'
-import { execFile, spawn } from 'node:child_process'
+import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import * as fs from 'node:fs'
 import { basename, join } from 'node:path'
@@ -133,12 +133,18 @@ export class KubernetesMachine {
   }
 
   /** Runs a command on the machine, and returns its output. */
-  async run(line: readonly string[], input = ''): Promise<string> {
+  async run(line: readonly string[], input = '', timeoutMs = 120_000): Promise<string> {
     const [program = '', ...args] = [...this.#prefix, ...line]
-    const options = { signal: this.#signal, maxBuffer: 2 ** 26, timeout: 120_000 }
+    const options = { signal: this.#signal, maxBuffer: 2 ** 26, timeout: timeoutMs }
     const running = promisify(execFile)(program, args, options)
     running.child.stdin?.on('error', () => {}).end(input)
     return (await running).stdout
+  }
+
+  /** Starts a command on the machine, for a caller that reads its output while it runs. */
+  start(line: readonly string[]): ChildProcessWithoutNullStreams {
+    const [program = '', ...args] = [...this.#prefix, ...line]
+    return spawn(program, args)
   }
 
   /**

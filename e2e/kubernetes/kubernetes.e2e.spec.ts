@@ -1,4 +1,5 @@
 /** Runs the end-to-end tests of a Kubernetes cluster, which are in programs/. */
+import { prepareComposeGuest, prepareContainerArchive } from '@mycelium/images'
 import { makeImage } from '@mycelium/vms'
 import { ONLY_LONG, shortOrLong } from '@mycelium/test-support/long-form'
 import { it } from 'vitest'
@@ -24,10 +25,21 @@ it.skipIf(NOT_TRIED)(
   },
 )
 
-const NO_RECOVERY = NOT_TRIED || ONLY_LONG
+const NOT_LONG = NOT_TRIED || ONLY_LONG
 
-it.skipIf(NO_RECOVERY)(
-  `Kubernetes gets its objects and volumes back after all machines are lost${NO_RECOVERY}`,
+it.skipIf(NOT_LONG)(
+  `Kubernetes gets its objects and volumes back after all machines are lost${NOT_LONG}`,
   { timeout: 1_500_000 },
   async ({ signal }) => console.log(await runContained('kubernetes-recovery', signal)),
+)
+
+it.skipIf(NOT_LONG)(
+  `the manual moves PostgreSQL to Kubernetes and back, and loses no row${NOT_LONG}`,
+  { timeout: 1_800_000 },
+  async ({ signal }) => {
+    await prepareComposeGuest({ signal })
+    // The distribution's PostgreSQL gets the name of the page's image.
+    const image = await prepareContainerArchive('postgres', { tag: 'postgres:18', signal })
+    console.log(await runContained('move-project', signal, image.archivePath))
+  },
 )
