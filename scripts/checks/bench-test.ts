@@ -156,7 +156,8 @@ describe('aims', () => {
 
   // `--write` fails if a row names no figure, so a renamed figure cannot lose its aim unnoticed.
   test("each of this checkout's names a row of the manual's page", () => {
-    const rows = readFileSync(join(root, 'docs/reference/benchmarks.md'), 'utf8').split('\n')
+    const pages = globSync(join(root, 'docs/reference/*benchmarks.md'))
+    const rows = pages.flatMap((page) => readFileSync(page, 'utf8').split('\n'))
     const aims = globSync(join(root, 'packages/*/bench/*.ts')).flatMap((file) => readAims(file))
     assert.ok(aims.length > 0, 'no aim was found')
     const hasRow = ({ what, baseline }: Aim): boolean =>

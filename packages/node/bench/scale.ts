@@ -1,95 +1,31 @@
 /**
- * Measures how the idle cost of a daemon grows with VMs, volumes and members. Each figure is for
- * ten times the usual number, beside the usual number, so a ratio of 10 is linear growth. It needs
- * root and x86-64. `BENCH_KIND` selects one of the three kinds.
+ * Measures how fast a network forms, and what it costs as it grows. It needs root, x86-64 and about
+ * 12 GB of memory. `BENCH_KIND` selects one of the kinds, and `BENCH_NODES` (100) sets the size of
+ * the kind `services`.
  */
-import { setTimeout as delay } from 'node:timers/promises'
-import { cpuSecondsOf } from '@mycelium/test-support/cpu-time'
 import { useBundleAsProgram } from '@mycelium/test-support/own-program'
-import { figure, interruption, kilobytesOf, rateOf } from './lan/kit.ts'
-import {
-  addMember,
-  addVm,
-  addVolume,
-  hostPidsOf,
-  inNetwork,
-  megabytesOf,
-  type Network,
-  VOTERS,
-} from './scale/network.ts'
+import { interruption } from './lan/kit.ts'
+import { measureFormation } from './scale/formation.ts'
+import { measureGrowth } from './scale/growth.ts'
+import { measureServices } from './scale/services.ts'
 
-const KINDS = [
-  { kind: 'VMs', usual: 5, add: addVm },
-  { kind: 'volumes', usual: 10, add: addVolume },
-  { kind: 'members', usual: VOTERS, add: addMember },
-] as const
-const GROWTH = 10
-const SETTLE_MS = 10_000
-const SAMPLES = 3
-const SAMPLE_MS = 5_000
-
-const ROWS = [
-  { key: 'cpu', name: "CPU time of a voter's daemon", unit: 'ms/s' },
-  { key: 'memory', name: 'its resident memory', unit: 'MB' },
-  { key: 'traffic', name: 'traffic of its machine', unit: 'kB/s' },
-  { key: 'status', name: 'mycelium status', unit: 'ms' },
-  { key: 'ps', name: 'mycelium ps', unit: 'ms' },
-  { key: 'hosts', name: 'CPU time of all host processes', unit: 'ms/s' },
-] as const
-
-type Samples = Record<(typeof ROWS)[number]['key'], number[]>
-
-/** Takes the mean of the voters, because the leader has more to do than the others. */
-async function measure(network: Network, signal: AbortSignal): Promise<Samples> {
-  const { first, formation } = network
-  const mean = (read: (node: Network['first']) => number): number =>
-    formation.nodes.reduce((sum, node) => sum + read(node), 0) / VOTERS
-  const samples: Samples = { cpu: [], memory: [], traffic: [], status: [], ps: [], hosts: [] }
-  const hostPids = await hostPidsOf(network)
-  await delay(SETTLE_MS, undefined, { signal })
-  for (let sample = 0; sample < SAMPLES; sample++) {
-    const cpu = rateOf(() => mean(({ pid = 0 }) => 1_000 * cpuSecondsOf(pid)))
-    const traffic = rateOf(() => mean(kilobytesOf))
-    const hosts = rateOf(() => hostPids.reduce((sum, pid) => sum + 1_000 * cpuSecondsOf(pid), 0))
-    await delay(SAMPLE_MS, undefined, { signal })
-    samples.cpu.push(cpu())
-    samples.hosts.push(hosts())
-    samples.traffic.push(traffic())
-    samples.memory.push(mean((node) => megabytesOf(node, 'VmRSS')))
-  }
-  for (let sample = 0; sample < SAMPLES; sample++) {
-    for (const command of ['status', 'ps'] as const) {
-      const startedAt = performance.now()
-      await first.type([command])
-      samples[command].push(performance.now() - startedAt)
-    }
-  }
-  return samples
+const KINDS: Readonly<Record<string, (signal: AbortSignal) => Promise<readonly object[]>>> = {
+  formation: measureFormation,
+  services: (signal) => measureServices(Number(process.env['BENCH_NODES'] ?? 100), signal),
+  VMs: (signal) => measureGrowth('VMs', signal),
+  volumes: (signal) => measureGrowth('volumes', signal),
+  members: (signal) => measureGrowth('members', signal),
 }
 
 export async function bench(): Promise<readonly object[]> {
   const only = process.env['BENCH_KIND']
-  const kinds = KINDS.filter(({ kind }) => kind === (only ?? kind))
-  if (kinds.length === 0) throw new Error('BENCH_KIND must be VMs, volumes or members')
+  const kinds = Object.entries(KINDS).filter(([kind]) => kind === (only ?? kind))
+  if (kinds.length === 0) {
+    throw new Error(`BENCH_KIND must be one of ${Object.keys(KINDS).join(', ')}`)
+  }
   useBundleAsProgram()
   const signal = interruption()
   const figures: object[] = []
-  for (const { kind, usual, add } of kinds) {
-    const many = GROWTH * usual
-    await inNetwork({ machines: kind === 'members' ? many : VOTERS, signal }, async (network) => {
-      if (!network.hasNamespaces) throw new Error('it needs network namespaces, and so root')
-      const grow = async (from: number, to: number): Promise<Samples> => {
-        for (let index = from; index < to; index++) await add(network, index)
-        console.error(`${to} ${kind} are ready`)
-        return await measure(network, signal)
-      }
-      const [small, large] = [await grow(0, usual), await grow(usual, many)]
-      for (const { key, name, unit } of ROWS) {
-        if (key === 'hosts' && kind !== 'VMs') continue
-        const what = `${name}, ${many} ${kind}`
-        figures.push(figure(what, unit, large[key], `${usual} ${kind}`, small[key]))
-      }
-    })
-  }
+  for (const [, measure] of kinds) figures.push(...(await measure(signal)))
   return figures
 }

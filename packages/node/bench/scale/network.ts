@@ -19,10 +19,28 @@ export interface Network {
   readonly folder: string
   /** False if the machines are only loopback addresses. */
   readonly hasNamespaces: boolean
+  readonly signal: AbortSignal
 }
 
-export async function inNetwork<Result>(
-  { machines, signal }: { readonly machines: number; readonly signal: AbortSignal },
+interface NetworkInit {
+  readonly machines: number
+  readonly signal: AbortSignal
+}
+
+/** Calls `measure` once the voters are in place. */
+export function inNetwork<Result>(
+  init: NetworkInit,
+  measure: (network: Network) => Promise<Result>,
+): Promise<Result> {
+  return onNewMachines(init, async (network) => {
+    await network.formation.form()
+    return await measure(network)
+  })
+}
+
+/** Calls `measure` with machines on which nothing has run yet. */
+export async function onNewMachines<Result>(
+  { machines, signal }: NetworkInit,
   measure: (network: Network) => Promise<Result>,
 ): Promise<Result> {
   await using ends = new AsyncDisposableStack()
@@ -39,8 +57,7 @@ export async function inNetwork<Result>(
     ends.defer(() => (hasNamespaces ? node.failMachine() : node.killDaemon()))
   const voters = { nodes: nodes.slice(0, VOTERS), slack: 3 }
   const formation = new Formation({ signal, progress: console.error }, voters)
-  await formation.form()
-  return await measure({ first, nodes, formation, folder, hasNamespaces })
+  return await measure({ first, nodes, formation, folder, hasNamespaces, signal })
 }
 
 /** Returns the resident memory of a daemon, or its anonymous part. */
@@ -63,10 +80,18 @@ export async function hostPidsOf({ first, nodes }: Network): Promise<number[]> {
 type Add = (network: Network, index: number) => Promise<void>
 
 /** The members beyond the voters are light nodes. */
-export const addMember: Add = async ({ first, nodes, formation }, index) => {
-  const node = nodes[index]
+export const addMember: Add = async (network, index) => {
+  const node = network.nodes[index]
   if (index < VOTERS || node === undefined) return
+  await joinAsLight(network, node)
+  await startMember(network, node)
+}
+
+export async function joinAsLight({ first }: Network, node: DrillNode): Promise<void> {
   await node.join((await first.command('token.create', { nodeType: 'rhizomorph' })).token)
+}
+
+export async function startMember({ formation }: Network, node: DrillNode): Promise<void> {
   node.up()
   await formation.wait(
     async () => ((await node.look())?.isReady ? undefined : 'it is not ready'),
