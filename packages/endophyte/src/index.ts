@@ -20,6 +20,7 @@ import { VmHost } from './host.ts'
 export type {
   AttachedDisk,
   BootingConfig,
+  BootingEvents,
   BootingHost,
   BootingHostDeps,
   DiskRequest,
@@ -71,6 +72,7 @@ export {
   withGicVersions,
   withOwnCpu,
 } from './core/host-abilities.ts'
+export type { TrafficMilestone } from './core/first-traffic.ts'
 export { ENABLES_AVX } from './core/cpu-features.ts'
 export { type ArmGuest, type ArmTraits, gicVersionsFor, whyCannotLoad } from './core/arm-hosts.ts'
 export type { UnprotectedPolicy } from './core/protection.ts'

@@ -5,6 +5,7 @@ export { allowedCpusIn } from './core/host-tuning.ts'
 export { linkLines } from './core/link-estimate.ts'
 export { isElastic, largestGuest } from './core/vm-memory.ts'
 export { lackFields, lacksIn } from './core/plan-lacks.ts'
+export { describeRebootPhases, type RebootPhases, rebootPhasesIn } from './core/reboot-phases.ts'
 export { serviceMessageOf, serviceStateOf, type VmProtection } from './core/service-state.ts'
 export {
   answerWith,

@@ -18,8 +18,8 @@ export interface NewEvent {
   readonly occurrence?: string | undefined
   /** How long its subject was measured to be silent because of it. */
   readonly waitedMs?: number | undefined
-  /** The duration of each of its steps, in their order, for its trace. The history omits them. */
-  readonly stepsMs?: Readonly<Record<string, number>>
+  /** The duration of each of its steps, in their order. Its trace has a span for each. */
+  readonly stepsMs?: Readonly<Record<string, number>> | undefined
 }
 
 /** The events of this node. */

@@ -2,9 +2,10 @@
  * The file that `doctor --report` writes. People publish it, so it is built from an allow-list:
  * {@link publicReport} copies each field by name, and a text only if it has the expected form.
  */
+import { describeRebootPhases, type RebootPhases, rebootPhasesIn } from '@mycelium/vms/core'
 
 /** The parts of a report, in the order in which they are measured. */
-export type Part = 'guests' | 'disk' | 'links' | 'takeover' | 'pause'
+export type Part = 'guests' | 'disk' | 'links' | 'takeover' | 'pause' | 'reboots'
 
 /** Why a part is missing. The file has only these, because an error's text may name anything. */
 export const REASONS = {
@@ -55,6 +56,8 @@ export interface HardwareReport {
   readonly links: readonly Link[]
   readonly takeover: Takeover | null
   readonly pause: Pause | null
+  /** The phases of the last reboots after a failure in the network's history, oldest first. */
+  readonly reboots: readonly RebootPhases[]
   /** What was not measured. `takeover` means the one between members. */
   readonly missing: readonly { readonly part: Part; readonly reason: Reason }[]
 }
@@ -102,6 +105,7 @@ export function publicReport(found: HardwareReport): HardwareReport {
       ...figures(pause, ['guestMebibytes', 'checkpoints', 'dirtyPagesMedian']),
       ...figures(pause, ['pauseMsMedian', 'pauseMsP99']),
     },
+    reboots: found.reboots.map(rebootPhasesIn),
     missing: found.missing.map(({ part, reason }) => ({ part, reason })),
   }
 }
@@ -128,7 +132,7 @@ function figures<Name extends string>(
 
 /** Formats the measurements for the terminal. */
 export function describeHardwareReport(report: HardwareReport): string[] {
-  const { disk, links, takeover, pause, missing } = report
+  const { disk, links, takeover, pause, reboots, missing } = report
   const rows: (readonly [label: string, text: string])[] = []
   if (pause) {
     const { pauseMsMedian, pauseMsP99, checkpoints, accelerator, tier } = pause
@@ -145,6 +149,7 @@ export function describeHardwareReport(report: HardwareReport): string[] {
     const where = takeover.isBetweenMembers ? 'two members' : 'two processes on this machine'
     rows.push(['takeover', `the guest was silent for ${takeover.silenceMs} ms, between ${where}`])
   }
+  for (const phases of reboots) rows.push(['reboot', describeRebootPhases(phases)])
   for (const { part, reason } of missing) {
     const what = part === 'takeover' ? 'takeover between members' : part
     rows.push(['missing', `${what}: ${REASONS[reason]}`])

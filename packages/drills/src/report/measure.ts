@@ -27,9 +27,11 @@ import { ThrowawayGuest, type ThrowawayDeps } from './throwaway-guest.ts'
 const TOTAL_MS = 172_000
 const CLEANUP_MS = 15_000
 /** The most that each part but the last may take, so that a stuck one leaves time for others. */
-const MS_MAX = { guests: 60_000, disk: 10_000, links: 30_000, takeover: 75_000 }
+const MS_MAX = { guests: 60_000, disk: 10_000, reboots: 10_000, links: 30_000, takeover: 75_000 }
 /** The most members whose links are measured. */
 const LINKS_MAX = 2
+/** The most reboots that are taken from the history. */
+const REBOOTS_MAX = 10
 /** The time of replication in the memory drill, which gives 100 checkpoints. */
 const PAUSE_SECONDS = 10
 
@@ -64,6 +66,9 @@ export async function measureHardware(
   const disk = await schedule.run('disk', MS_MAX.disk, (part) =>
     measureDisk(folder.path, part.signal),
   )
+  const reboots = await schedule.run('reboots', MS_MAX.reboots, async (part) =>
+    node?.network ? await readReboots(options, part.signal) : [],
+  )
   note('measuring the links to other members, which are saturated for a few seconds')
   const links: Link[] = []
   const peers = (await schedule.run('links', MS_MAX.links, async () => peersOf(node))) ?? []
@@ -89,6 +94,7 @@ export async function measureHardware(
     ...{ machine, guests, disk, links, missing: schedule.missing },
     takeover: takeover ?? alone?.takeover ?? null,
     pause: alone?.pause ?? null,
+    reboots: reboots ?? [],
   })
 }
 
@@ -105,6 +111,15 @@ async function findGuests(options: DoctorOptions): Promise<Guests> {
     accelerator: accelerator?.name ?? null,
     tier: tiers.value.works[0] ?? null,
   }
+}
+
+async function readReboots(
+  options: NodeOptions,
+  signal: AbortSignal,
+): Promise<HardwareReport['reboots']> {
+  const wanted = { type: 'vm.recovered', limit: REBOOTS_MAX }
+  const { events } = await carryOut('events.list', wanted, { paths: pathsOf(options), signal })
+  return events.flatMap(({ stepsMs }) => (stepsMs ? [stepsMs] : []))
 }
 
 /**

@@ -25,6 +25,7 @@ const REPORT: HardwareReport = {
     ...{ accelerator: 'kvm', tier: 'async', guestMebibytes: 256, checkpoints: 100 },
     ...{ dirtyPagesMedian: 2_000, pauseMsMedian: 2.5, pauseMsP99: 7 },
   },
+  reboots: [{ lease: 3_100, volume: 240, 'first answer': 0 }],
   missing: [{ part: 'takeover', reason: 'no-second-host' }],
 }
 
@@ -65,6 +66,7 @@ it('says what was measured where, and what was not', () => {
     'link      930 Mbit/s, round trip 0.4 ms',
     'disk      1.5 ms per sync, 9 ms at most of 200',
     'takeover  the guest was silent for 120 ms, between two processes on this machine',
+    'reboot    3.3 s: lease 3.1, volume 0.2, first answer 0.0',
     'missing   takeover between members: there are no two members that can host one more guest',
   ])
 })

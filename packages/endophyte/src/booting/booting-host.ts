@@ -6,6 +6,7 @@ import { TypedTarget } from '@mycelium/interface/events'
 import { unlessAborted } from '@mycelium/interface/system'
 import type { HeldLease } from '@mycelium/lease'
 import { POWER_BUTTON_MS, UPDATE_RETRY_MS } from '../constants.ts'
+import { FirstTraffic } from '../core/first-traffic.ts'
 import {
   encodeVmRecord,
   LAST_LINES_MAX,
@@ -16,7 +17,7 @@ import {
 import { DiskError, GuestEndedError, NotMovedError, VmLeaseLostError } from '../errors.ts'
 import { giveBack } from '../give-back.ts'
 import type { GuardedMachines } from '../guarded-machines.ts'
-import type { ActiveMemory, EndophyteEvents } from '../host-types.ts'
+import type { ActiveMemory } from '../host-types.ts'
 import type { Heirs, UnreplicatedMachine } from '../machine.ts'
 import { forwardFrames } from '../forward-frames.ts'
 import { sleep } from '../sleep.ts'
@@ -28,6 +29,7 @@ import { LeaseGate, pauseLeadMsOf } from './lease-gate.ts'
 import type {
   AttachedDisk,
   BootingConfig,
+  BootingEvents,
   BootingHost,
   BootingHostDeps,
   DiskRequest,
@@ -39,11 +41,12 @@ const RUNS = 'runs it'
 const LATE = 'its lease is late, because no majority of the voters has renewed it'
 
 /** Implements {@link BootingHost}: failover by rebooting the guest from a shared disk. */
-export class BootingVmHost extends TypedTarget<EndophyteEvents> implements BootingHost {
+export class BootingVmHost extends TypedTarget<BootingEvents> implements BootingHost {
   readonly #deps: BootingHostDeps
   readonly #config: BootingConfig
   readonly #machines: GuardedMachines
   readonly #waiter: TurnWaiter
+  readonly #traffic: FirstTraffic
   readonly #ending = new AbortController()
   readonly #end = Promise.withResolvers<Error | undefined>()
   readonly #lines = new StatusLines((text) => this.emit('status', { text }))
@@ -73,6 +76,7 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
     this.#config = config
     this.#machines = machines
     this.#waiter = new TurnWaiter(deps, config)
+    this.#traffic = new FirstTraffic(config.ownPorts)
   }
 
   async run(): Promise<Error | undefined> {
@@ -204,7 +208,10 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
       vcpuMs: () => machine.vcpuMs?.() ?? 0,
       limit: ({ isPaused }) => this.#setOverLimit(machine, isPaused),
     }
-    port?.receive((frames) => machine.deliver(frames))
+    port?.receive((frames) => {
+      this.#examine('in', frames)
+      machine.deliver(frames)
+    })
     const { pid, accelerator, vcpuThreads } = machine
     this.emit('machine', { pid, accelerator, vcpuThreads })
     this.#say(RUNS)
@@ -250,7 +257,11 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
   #listenTo(machine: UnreplicatedMachine, lease: HeldLease, gate: LeaseGate): void {
     const { port, clock } = this.#deps
     const { signal } = this.#ending
-    const commit = { send: (frames: Uint8Array) => gate.offer(() => port?.send(frames)) }
+    const send = (frames: Uint8Array): void => {
+      port?.send(frames)
+      this.#examine('out', frames)
+    }
+    const commit = { send: (frames: Uint8Array) => gate.offer(() => send(frames)) }
     forwardFrames({
       machine,
       port,
@@ -274,6 +285,12 @@ export class BootingVmHost extends TypedTarget<EndophyteEvents> implements Booti
       const late = `lease ${lease.epoch} on ${this.#config.vm} is late`
       this.#finish(new VmLeaseLostError(`${late}, and the guest could not be kept paused: ${how}`))
     })
+  }
+
+  #examine(direction: 'in' | 'out', frames: Uint8Array): void {
+    for (const milestone of this.#traffic.examine(direction, frames)) {
+      this.emit('traffic', { milestone })
+    }
   }
 
   #say(text: string): void {

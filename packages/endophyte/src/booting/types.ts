@@ -1,6 +1,7 @@
 import type { Duplex } from 'node:stream'
 import type { AbortOptions, NodeId, TypedEvents } from '@mycelium/interface'
 import type { BootOrder } from '../core/boot-turn.ts'
+import type { TrafficMilestone } from '../core/first-traffic.ts'
 import type {
   ActiveMemory,
   EndophyteEvents,
@@ -53,7 +54,7 @@ export interface BootingHostDeps extends Omit<EndophyteHostDeps, 'channels'> {
 }
 
 export type BootingConfig = BootOrder &
-  Pick<VmConfig, 'vm' | 'ttlMs'> & {
+  Pick<VmConfig, 'vm' | 'ttlMs' | 'ownPorts'> & {
     /**
      * How long `handOver` lets the guest shut down before it is powered off.
      * @default 0
@@ -61,12 +62,18 @@ export type BootingConfig = BootOrder &
     readonly shutdownMs?: number
   }
 
+/** The events of a {@link BootingHost}. */
+export interface BootingEvents extends EndophyteEvents {
+  /** The guest has sent its first frame, or has met its first client. */
+  traffic: { readonly milestone: TrafficMilestone }
+}
+
 /**
  * One host of a VM with cold failover: all hosts can reach the disk, memory is not replicated, and
  * the guest reboots when its host fails. While its lease is late the guest is paused, and it goes
  * on if no other host has got the lease meanwhile.
  */
-export interface BootingHost extends AsyncDisposable, TypedEvents<EndophyteEvents> {
+export interface BootingHost extends AsyncDisposable, TypedEvents<BootingEvents> {
   /**
    * Waits for the lease, then boots and runs the guest. Call it once. Resolves with the reason why
    * the VM no longer runs or waits here, or undefined after `stop`. Rejects if the guest cannot

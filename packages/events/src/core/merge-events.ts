@@ -60,6 +60,6 @@ function belongsTo({ event: first, reporters }: Group, event: NetworkEvent): boo
 function joined(first: NetworkEvent, later: NetworkEvent): NetworkEvent {
   const waits = [first, later].flatMap(({ waitedMs }) => waitedMs ?? [])
   if (waits.length === 0) return first
-  const { message } = later.waitedMs === undefined ? later : first
-  return { ...first, message, waitedMs: Math.max(...waits) }
+  const { message, stepsMs } = later.waitedMs === undefined ? later : first
+  return { ...first, message, ...(stepsMs && { stepsMs }), waitedMs: Math.max(...waits) }
 }

@@ -1,4 +1,5 @@
 import { commandEvents, type EventWords } from '@mycelium/component/core'
+import { describeRebootPhases, rebootPhasesIn } from '../core/reboot-phases.ts'
 
 /** What the history of the network says about VMs, including the guests of projects. */
 export const VMS_HISTORY: NonNullable<EventWords['history']> = {
@@ -36,6 +37,11 @@ export const VMS_HISTORY: NonNullable<EventWords['history']> = {
     waitedMs: Number(waitedMs),
     message: `${vm} is on the network again after a boot, and starts its services.`,
   }),
+  'VM has recovered': ({ vm = '', self, fencing, ...fields }) => {
+    const stepsMs = rebootPhasesIn(fields)
+    const message = `The reboot of ${vm} on ${self} took ${describeRebootPhases(stepsMs)}.`
+    return { type: 'vm.recovered', subject: vm, occurrence: `phases ${fencing}`, message, stepsMs }
+  },
   'all hosts of a VM have failed: it boots from its disk': ({ vm = '', isRestored }) => ({
     type: 'vm.lost',
     subject: vm,

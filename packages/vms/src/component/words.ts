@@ -48,6 +48,7 @@ export const VMS_WORDS: Words = {
     'the host of a VM is gone',
     'gateways added to a VM',
     'VM answers again',
+    'VM has recovered',
   ],
   history: VMS_HISTORY,
   sentences: {

@@ -5,6 +5,9 @@ import { EVENTS_LISTED_MAX, LABEL_CHARS_MAX, MESSAGE_CHARS_MAX } from '../../con
 /** The latest time of an event, whose year still has four digits. */
 const UNIX_MS_MAX = 2.5e14
 
+/** The most steps of one event. */
+const STEPS_MAX = 16
+
 const label = () => z.string().max(LABEL_CHARS_MAX)
 const unixMs = () => z.int().min(0).max(UNIX_MS_MAX)
 
@@ -20,6 +23,10 @@ export const networkEvent = z.lazy(() =>
     isTrouble: z.boolean().optional(),
     occurrence: label().optional(),
     waitedMs: z.number().min(0).optional(),
+    stepsMs: z
+      .record(label(), z.number())
+      .refine((steps) => Object.keys(steps).length <= STEPS_MAX)
+      .optional(),
   }),
 )
 

@@ -82,6 +82,8 @@ const hostState = z.object({
   fallbackPort: z.int().optional(),
   /** A stall that has just ended. Only one message has it. */
   stall: stall.optional(),
+  /** The phases of a reboot after a failure, which has just ended. Only one message has it. */
+  reboot: z.object({ fencing: z.string(), phasesMs: z.record(z.string(), z.number()) }).optional(),
   /** The daemons and host processes to which its connections keep failing. */
   failing: z
     .array(z.object({ node, port: z.int(), addresses: z.array(z.string()).readonly() }))

@@ -10,11 +10,12 @@ import { askForDisk } from '../volume/ask-for-disk.ts'
 import { awaitBootTurn, type GuestRole } from './guest-role.ts'
 import type { LeaseRelease } from './lease-release.ts'
 import { MemoryGovernor } from './memory-governor.ts'
+import { RebootWatch } from './reboot-watch.ts'
 
 /** Runs a guest on its volume, or waits as a standby to boot it from there. */
 export const hostWithDisk: GuestRole = async (
   deps,
-  { vm, setup, near, reporter, leaseRelease, adopt, turns, daemonPid, tell },
+  { vm, setup, near, reporter, leaseRelease, adopt, turns, daemonPid, silentSince, tell },
 ) => {
   const { id, self, isFirst, ttlMs, bootEpoch } = setup
   const hasStandby = (): boolean => leaseRelease.heirs.length > 0
@@ -25,14 +26,21 @@ export const hostWithDisk: GuestRole = async (
   }
   // A guest with a scratch disk would lose its data by a move, so it waits longer.
   const asking = { clock: deps.clock, near, hasStandby, ...(!setup.scratch && { daemonMs }) }
+  const isProject = setup.systemDiskPath !== undefined
+  using reboot = new RebootWatch({ clock: deps.clock, reporter }, { isProject })
   const attachDisk = async (request: DiskRequest): Promise<AttachedDisk> => {
+    if (request.away !== undefined) reboot.followsFailure()
     if (request.resume === undefined) await awaitBootTurn({ turns, reporter }, request.signal)
-    return await askForDisk(asking, { vm, id, ttlMs }, request)
+    reboot.ended('queue')
+    const disk = await askForDisk(asking, { vm, id, ttlMs }, request)
+    reboot.ended('volume')
+    return disk
   }
+  const watchHost = reboot.timing(hostWatchOver(leaseRelease, deps.watchPeer), silentSince)
   const beforeBoot: MemoryGovernor['beforeBoot'] = (balloon, signal) =>
     governor.beforeBoot(balloon, signal)
   await using host = createBootingHost(
-    { ...deps, watchHost: hostWatchOver(leaseRelease, deps.watchPeer), attachDisk, beforeBoot },
+    { ...deps, watchHost, attachDisk, beforeBoot },
     {
       vm,
       self,
@@ -41,11 +49,13 @@ export const hostWithDisk: GuestRole = async (
       after: BigInt(bootEpoch),
       shutdownMs: setup.firmware ? (setup.shutdownSeconds ?? 0) * 1_000 : 0,
       prefersRunner: setup.scratch !== undefined,
+      ownPorts: setup.ownPorts ?? [],
     },
   )
   using governor = new MemoryGovernor({ clock: deps.clock, host, reporter, tell }, setup)
   adopt({ host, governor, hasStandby })
   reporter.listen(host)
+  reboot.listen(host)
   host.addEventListener('lease', ({ detail: { at: grantedAt } }) => {
     reporter.boots()
     host.addEventListener('machine', () =>

@@ -14,7 +14,7 @@ import {
   withOwnCpu,
 } from '@mycelium/endophyte'
 import { answerGuest, LAN_DEVICE_VLAN } from '@mycelium/gateway'
-import type { BulkChannelProvider, NodeId } from '@mycelium/interface'
+import type { BulkChannelProvider, MonotonicMs, NodeId } from '@mycelium/interface'
 import type { NodeChannelsInit } from '@mycelium/rhizomorph'
 import { buildCloudSeed } from '../../core/cloud-seed.ts'
 import { hasOwnCpu } from '../placement/fit-hosts.ts'
@@ -61,6 +61,8 @@ export interface RoleContext {
   readonly leaseRelease: LeaseRelease
   /** Returns the process id of the last daemon, if it has named one. */
   readonly daemonPid: () => number | undefined
+  /** Returns the last sign of life of a host that has just been reported as down. */
+  readonly silentSince: (node: NodeId) => MonotonicMs
   readonly turns: HostTurns
   readonly copyTurns: CopyTurns
   readonly peers: () => readonly NodeId[]

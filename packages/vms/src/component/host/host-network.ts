@@ -1,7 +1,7 @@
 import { generateKeyPairSync } from 'node:crypto'
 import type { EndophyteHostDeps } from '@mycelium/endophyte'
 import { createVmPort, type GatewaysVmPort } from '@mycelium/gateway'
-import type { BulkChannel, Clock, NodeId, Random } from '@mycelium/interface'
+import type { BulkChannel, Clock, MonotonicMs, NodeId, Random } from '@mycelium/interface'
 import type { NodeChannels, NodeChannelsInit, UnixChannels } from '@mycelium/rhizomorph'
 import { createPrimaryLeases } from '@mycelium/spores'
 import type { FromHost, HostSetup, Surroundings, ToHost } from '../channels/host-wire.ts'
@@ -123,6 +123,11 @@ export class HostNetwork implements AsyncDisposable {
   /** See {@link PeerWatches.setHeard}. */
   setHeard(nodes: readonly NodeId[]): void {
     this.#watches.setHeard(nodes)
+  }
+
+  /** See {@link PeerWatches.silentSince}. */
+  silentSince(node: NodeId): MonotonicMs {
+    return this.#watches.silentSince(node)
   }
 
   /** Takes the response to a request that the daemon has relayed. */

@@ -316,6 +316,7 @@ class HostProcess implements AsyncDisposable {
       ...{ vm: this.#vm, setup, near, reporter: this.#reporter, leaseRelease },
       ...{ turns: this.#turns, copyTurns: this.#copyTurns },
       peers: () => this.#surroundings?.peers ?? [],
+      silentSince: (node) => this.#network.silentSince(node),
       daemonPid: () => this.#surroundings?.daemonPid,
       tell: (message) => this.#tell(message),
       adopt: (guest) => {

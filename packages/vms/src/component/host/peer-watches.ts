@@ -1,5 +1,5 @@
 import type { WatchPeer } from '@mycelium/endophyte'
-import type { Clock, NodeId } from '@mycelium/interface'
+import type { Clock, MonotonicMs, NodeId } from '@mycelium/interface'
 import { type NodeChannels, ProbeLosses, watchMachine } from '@mycelium/rhizomorph'
 import {
   idleKeepAliveOf,
@@ -24,6 +24,8 @@ export class PeerWatches {
   readonly #clock: Clock
   /** Each is called when the heard machines change. */
   readonly #followers = new Set<() => void>()
+  /** The last sign of life of each peer that has been missed since. */
+  readonly #aliveAt = new Map<NodeId, MonotonicMs>()
   #heard: readonly NodeId[] = []
 
   constructor(clock: Clock) {
@@ -32,8 +34,21 @@ export class PeerWatches {
 
   /** Sets the nodes whose machines the daemon hears. Without a daemon there are none. */
   setHeard(nodes: readonly NodeId[]): void {
+    for (const node of this.#heard) {
+      if (!nodes.includes(node)) this.#sawAlive(node, this.#clock.now() - QUIET_MS)
+    }
     this.#heard = nodes
     for (const follow of this.#followers) follow()
+  }
+
+  /** Returns the last sign of life of a peer that has just been reported as down. */
+  silentSince(node: NodeId): MonotonicMs {
+    // If the machine is still heard, the process has died, which its link shows at once.
+    return (this.#heard.includes(node) ? undefined : this.#aliveAt.get(node)) ?? this.#clock.now()
+  }
+
+  #sawAlive(node: NodeId, at: MonotonicMs | undefined): void {
+    if (at !== undefined) this.#aliveAt.set(node, Math.max(at, this.#aliveAt.get(node) ?? at))
   }
 
   /**
@@ -69,8 +84,12 @@ export class PeerWatches {
       const losses = before?.process === process ? before.losses : new ProbeLosses()
       known.set(channel.remote, { process, losses })
       const heardAt = () => channel.stats().heardAt
+      const report = (isDown: boolean): void => {
+        this.#sawAlive(channel.remote, heardAt())
+        changed(isDown)
+      }
       const watch = watchMachine(
-        { clock: this.#clock, targets, heardAt, changed },
+        { clock: this.#clock, targets, heardAt, changed: report },
         { quietMs: QUIET_MS, probes: PROBES[role], losses, signal },
       )
       // A machine that is heard may still have lost the process, whose link then ends.

@@ -76,6 +76,11 @@ export class StateReporter {
     this.#change({ role: 'active', boot })
   }
 
+  rebooted(reboot: NonNullable<HostState['reboot']>): void {
+    this.#log(`rebooted: ${JSON.stringify(reboot.phasesMs)}`)
+    this.#tell({ type: 'state', state: { ...this.#state, reboot } })
+  }
+
   /** @param reason - undefined if the VM was stopped here */
   ended(reason: unknown): void {
     if (diskRefusalOf(reason)) return this.failed(explainError(reason))

@@ -419,8 +419,10 @@ export class LocalHosts implements AsyncDisposable {
     const { logger, failures } = this.#deps
     if (message.type === 'takeover') this.#tookOver(vm, message.takeover)
     if (message.type !== 'state') return
-    const { role, text, remedy, unfit, hasFailed, stall } = message.state
+    const { role, text, remedy, unfit, hasFailed, stall, reboot } = message.state
     if (stall) this.#deps.recordStall?.(`the host of ${vm}`, stall)
+    const { fencing, phasesMs } = reboot ?? {}
+    if (reboot) logger.log('info', 'VM has recovered', { vm, fencing, ...phasesMs })
     logger.log('debug', 'VM', { vm, role, text })
     this.#deps.stateChanged(vm, message.state)
     const wanted = this.#wanted.get(vm)
