@@ -75,7 +75,7 @@ export class TurnWaiter {
         await this.#awaitFormer(view, turn === 'later' && awaited !== view.version, signal)
         // A host that is down has forgone its head start only until it returns.
         if (!this.#former?.isDown) awaited = view.version
-        if (notBefore === undefined || clock.now() >= notBefore) {
+        if (notBefore === undefined || clock.now() >= notBefore || this.#former?.isDown) {
           const granted = await this.#acquire(view, signal)
           if (granted !== undefined) return granted
         }

@@ -10,8 +10,8 @@ import { encodeVmRecord } from '../../src/core/vm-record.ts'
 const TTL_MS = 3_000
 const [FORMER, OTHER] = ['former', 'other'] as NodeId[] as [NodeId, NodeId]
 
-/** Lets one host run a guest, and another wait for much longer than a head start. */
-async function startHosts(prefersRunner: boolean) {
+/** Lets one host run a guest, and another wait, by default for much longer than a head start. */
+async function startHosts(prefersRunner: boolean, waitedMs = 10 * HEAD_START_MS) {
   const clock = createVirtualClock()
   const grantor = createMemoryLeases({ clock })
   const [former, other] = [grantor.createClient(FORMER), grantor.createClient(OTHER)]
@@ -38,7 +38,7 @@ async function startHosts(prefersRunner: boolean) {
     (turn) => (standby.turn = turn),
     (error: unknown) => expect(error).toBe(ending.signal.reason),
   )
-  await clock.advance(10 * HEAD_START_MS)
+  await clock.advance(waitedMs)
   return { clock, former, other, lease: running!.lease, standby, watches, waiter }
 }
 
@@ -93,8 +93,8 @@ describe('the head start of a former host with local data', () => {
     expect(standby.turn?.lease.epoch).toBe(2n)
   })
 
-  test('is not given if its machine is down', async () => {
-    const { clock, former, standby, watches } = await startHosts(true)
+  test.each([1, 10 * HEAD_START_MS])('is not given if it is down after %i ms', async (ms) => {
+    const { clock, former, standby, watches } = await startHosts(true, ms)
     former.setConnected(false)
     for (const changed of watches) changed(true)
     await clock.advance(TTL_MS)
