@@ -25,6 +25,8 @@ import { StatusLines } from '../status-lines.ts'
 import { watchFaults } from '../watch-faults.ts'
 import { type Turn, TurnWaiter } from './await-turn.ts'
 import { DiskProxy } from './disk-proxy.ts'
+import { EarlyBoot } from './early-boot.ts'
+import type { HeldOutput } from './early-guest.ts'
 import { LeaseGate, pauseLeadMsOf } from './lease-gate.ts'
 import type {
   AttachedDisk,
@@ -45,6 +47,7 @@ export class BootingVmHost extends TypedTarget<BootingEvents> implements Booting
   readonly #deps: BootingHostDeps
   readonly #config: BootingConfig
   readonly #machines: GuardedMachines
+  readonly #earlyBoot: EarlyBoot
   readonly #waiter: TurnWaiter
   readonly #traffic: FirstTraffic
   readonly #ending = new AbortController()
@@ -75,7 +78,10 @@ export class BootingVmHost extends TypedTarget<BootingEvents> implements Booting
     this.#deps = deps
     this.#config = config
     this.#machines = machines
-    this.#waiter = new TurnWaiter(deps, config)
+    const tell = (event: BootingEvents['early-boot']): void => void this.emit('early-boot', event)
+    this.#earlyBoot = new EarlyBoot({ ...deps, machines, tell }, config.ttlMs)
+    const watchHost = this.#earlyBoot.following(deps.watchHost)
+    this.#waiter = new TurnWaiter({ ...deps, watchHost }, config)
     this.#traffic = new FirstTraffic(config.ownPorts)
   }
 
@@ -153,6 +159,7 @@ export class BootingVmHost extends TypedTarget<BootingEvents> implements Booting
     const { signal } = this.#ending
     await using parts = new AsyncDisposableStack()
     parts.use(this.#machines)
+    parts.use(this.#earlyBoot)
     try {
       this.#machines.pinFiles()
       const turn = await this.#waiter.awaitTurn(signal)
@@ -173,6 +180,7 @@ export class BootingVmHost extends TypedTarget<BootingEvents> implements Booting
     const { signal } = this.#ending
     const { ttlMs } = this.#config
     const { epoch: fencing } = lease
+    this.#earlyBoot.granted()
     this.#lease = lease
     this.#takenOverAt = takenOverAt
     if (lease.lost.aborted) this.#loseLease()
@@ -182,25 +190,32 @@ export class BootingVmHost extends TypedTarget<BootingEvents> implements Booting
     const gate = new LeaseGate({ lease, clock, signal, changed }, ttlMs)
     this.#gate = gate
     this.#say('waits for its disk')
-    const proxy = parts.use(new DiskProxy(this.#machines.firmware, gate))
     const activated = port?.activate({ fencing }, { signal })
     activated?.catch(() => {}) // awaited below
-    const disk = await this.#attach(gate, away ? { away } : {})
+    await using unplugged = new AsyncDisposableStack()
+    const disk = unplugged.use(await this.#attach(gate, away ? { away } : {}))
+    const early = await this.#earlyBoot.take(disk)
+    const proxy = early?.proxy ?? parts.use(new DiskProxy(this.#machines.firmware))
+    unplugged.move()
     const kept = this.#keepAttached(disk, proxy, gate)
     parts.defer(() => kept)
+    parts.use(early)
     // The guard would kill a QEMU whose first deadline has passed.
     await gate.untilOpen()
     const exported = { socketFd: proxy.fd, exportName: disk.exportName }
-    const machine = parts.use(this.#machines.createUnreplicated(exported, pauseLeadMsOf(ttlMs)))
+    const machine =
+      early?.machine ?? parts.use(this.#machines.createUnreplicated(exported, pauseLeadMsOf(ttlMs)))
     this.#machine = machine
     if (this.#heirs) machine.setHeirs(this.#heirs)
     machine.bind(lease)
-    await Promise.all([machine.start(), activated])
+    await Promise.all([early?.started ?? machine.start(), activated])
     signal.throwIfAborted()
-    this.#listenTo(machine, lease, gate)
+    this.#listenTo(machine, lease, gate, early?.takeOutput())
     const { balloon } = machine
     if (balloon) await this.#deps.beforeBoot?.(balloon, signal)
     port?.open()
+    early?.proxy.stopWithholding()
+    // For a guest that runs already, this only checks that it still does.
     await machine.cont()
     this.#memory = balloon && {
       balloon,
@@ -240,7 +255,7 @@ export class BootingVmHost extends TypedTarget<BootingEvents> implements Booting
     const { signal } = this.#ending
     try {
       for (let disk = first; ;) {
-        proxy.plugIn(disk.socketPath)
+        proxy.plugIn(disk.socketPath, gate)
         await unlessAborted(disk.lost, AbortSignal.any([signal, gate.overdue])).catch(() => {})
         proxy.unplug()
         await disk[Symbol.asyncDispose]()
@@ -254,7 +269,12 @@ export class BootingVmHost extends TypedTarget<BootingEvents> implements Booting
     }
   }
 
-  #listenTo(machine: UnreplicatedMachine, lease: HeldLease, gate: LeaseGate): void {
+  #listenTo(
+    machine: UnreplicatedMachine,
+    lease: HeldLease,
+    gate: LeaseGate,
+    held?: HeldOutput,
+  ): void {
     const { port, clock } = this.#deps
     const { signal } = this.#ending
     const send = (frames: Uint8Array): void => {
@@ -272,10 +292,13 @@ export class BootingVmHost extends TypedTarget<BootingEvents> implements Booting
     })
     const emit = this.emit.bind(this)
     watchFaults({ machine, clock, signal, emit, found: (_, reason) => this.#finish(reason) })
-    machine.addEventListener('console', ({ detail: { lines } }) => {
+    const print = (lines: readonly string[]): void => {
       this.#lastLines = [...this.#lastLines, ...lines].slice(-LAST_LINES_MAX)
       gate.offer(() => this.emit('output', { lines }))
-    })
+    }
+    for (const frames of held?.frames ?? []) commit.send(frames)
+    if (held?.lines.length) print(held.lines)
+    machine.addEventListener('console', ({ detail: { lines } }) => print(lines))
     machine.addEventListener('reset', () => this.emit('reset', {}))
     machine.addEventListener('paused', () => void this.#retryDisk(machine))
     machine.addEventListener('shutdown', () => void this.#poweredOff())
@@ -369,6 +392,7 @@ export class BootingVmHost extends TypedTarget<BootingEvents> implements Booting
   #finish(reason: Error | undefined): void {
     this.#ending.abort(reason)
     this.#end.resolve(reason)
+    void this.#earlyBoot[Symbol.asyncDispose]()
     void this.#machine?.stop() // also a machine that is still starting
   }
 }

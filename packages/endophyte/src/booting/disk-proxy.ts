@@ -4,6 +4,7 @@ import { joinStreams } from '@mycelium/interface/streams'
 import type { Firmware } from '../core/firmware.ts'
 import { withFlashFilter } from '../disk/flash-filter.ts'
 import { NamelessSocket } from '../qemu/nameless-socket.ts'
+import { serveAbsentDisk } from './absent-disk.ts'
 import type { LeaseGate } from './lease-gate.ts'
 
 /**
@@ -13,14 +14,19 @@ import type { LeaseGate } from './lease-gate.ts'
  */
 export class DiskProxy implements Disposable {
   readonly #socket: NamelessSocket
-  readonly #gate: LeaseGate
-  #path: string | undefined
+  #disk: { readonly path: string; readonly gate: LeaseGate } | undefined
+  /** The size of the disk, while it is withheld. */
+  #withheldBytes: number | undefined
   /** QEMU's connection. It has only one at a time. */
   #client: Duplex | undefined
   #server: Duplex | undefined
 
-  constructor(firmware: Firmware | undefined, gate: LeaseGate) {
-    this.#gate = gate
+  /**
+   * @param withheldBytes - lets QEMU start with a disk of this size, whose requests reach no server
+   * before {@link stopWithholding}
+   */
+  constructor(firmware: Firmware | undefined, withheldBytes?: number) {
+    this.#withheldBytes = withheldBytes
     this.#socket = new NamelessSocket((client) => this.#take(withFlashFilter(client, firmware)))
   }
 
@@ -29,14 +35,20 @@ export class DiskProxy implements Disposable {
     return this.#socket.fd
   }
 
-  plugIn(path: string): void {
-    this.#path = path
+  plugIn(path: string, gate: LeaseGate): void {
+    this.#disk = { path, gate }
     this.#join()
+  }
+
+  /** Makes QEMU reconnect, and repeat its requests to the server that is plugged in. */
+  stopWithholding(): void {
+    this.#withheldBytes = undefined
+    this.#drop()
   }
 
   /** Drops the server. QEMU then reconnects and repeats its unanswered requests. */
   unplug(): void {
-    this.#path = undefined
+    this.#disk = undefined
     if (this.#server) this.#drop()
   }
 
@@ -48,22 +60,23 @@ export class DiskProxy implements Disposable {
   #take(client: Duplex): void {
     this.#drop()
     this.#client = this.#watch(client)
-    this.#join()
+    if (this.#withheldBytes === undefined) this.#join()
+    else serveAbsentDisk(client, this.#withheldBytes)
   }
 
   #join(): void {
-    if (this.#path === undefined || this.#client === undefined || this.#server) return
-    this.#server = this.#watch(connect(this.#path))
-    this.#holdWhileLate(this.#client, this.#server)
+    if (this.#withheldBytes !== undefined || !this.#disk || !this.#client || this.#server) return
+    this.#server = this.#watch(connect(this.#disk.path))
+    this.#holdWhileLate(this.#client, this.#server, this.#disk.gate)
     joinStreams(this.#client, this.#server)
   }
 
   /** Call it before the streams are joined, so that these listeners run first. */
-  #holdWhileLate(client: Duplex, server: Duplex): void {
+  #holdWhileLate(client: Duplex, server: Duplex, gate: LeaseGate): void {
     client.on('data', () => {
-      if (server.writableCorked > 0 || this.#gate.isOpen()) return
+      if (server.writableCorked > 0 || gate.isOpen()) return
       server.cork()
-      this.#gate.whenOpen(() => server.uncork())
+      gate.whenOpen(() => server.uncork())
     })
     // Ending a corked stream would send what it holds.
     client.once('end', () => server.writableCorked > 0 && server.destroy())

@@ -15,6 +15,8 @@ import type { Heirs } from '../machine.ts'
 export interface AttachedDisk extends AsyncDisposable {
   readonly socketPath: string
   readonly exportName: string
+  /** Its size. Without it, a guest that has booted early boots again. */
+  readonly sizeBytes?: number | undefined
   /** The value to pass as {@link DiskRequest.resume} when the disk is attached again. */
   readonly continuity: number
   /** Resolves when the disk is no longer served. Never rejects. */
@@ -49,7 +51,21 @@ export interface BootingHostDeps extends Omit<EndophyteHostDeps, 'channels'> {
     signal: AbortSignal,
     changed: (isDown: boolean) => void,
   ) => void
-  /** See `StartOptions.beforeBoot`. It is called only for a machine with `hasCeiling`. */
+  /**
+   * Lets a guest without firmware boot early: from when `watchHost` reports its host as down, while
+   * the lease runs out. It waits at the first use of its disk, and its output is held, until this
+   * host has the lease. It has its `localDisks` at once.
+   *
+   * QEMU starts when this resolves with the expected size of the disk. The disk's server must also
+   * serve it under the empty export name. The signal aborts if the early boot is given up before
+   * the lease.
+   * @default none, so that QEMU starts when the disk is attached
+   */
+  readonly prepareEarlyBoot?: (signal: AbortSignal) => Promise<{ readonly sizeBytes: number }>
+  /**
+   * See `StartOptions.beforeBoot`. It is called only for a machine with `hasCeiling`. A guest that
+   * has booted early gets its disk after it.
+   */
   readonly beforeBoot?: StartOptions['beforeBoot']
 }
 
@@ -66,6 +82,10 @@ export type BootingConfig = BootOrder &
 export interface BootingEvents extends EndophyteEvents {
   /** The guest has sent its first frame, or has met its first client. */
   traffic: { readonly milestone: TrafficMilestone }
+  /** A guest runs without its lease, or such a boot is given up. `machine` follows if it goes on. */
+  'early-boot':
+    | { readonly state: 'started'; readonly pid: number; readonly vcpuThreads: readonly number[] }
+    | { readonly state: 'ended'; readonly reason: string }
 }
 
 /**

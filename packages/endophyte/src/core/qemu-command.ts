@@ -391,6 +391,12 @@ function diskArguments(machine: QemuMachine, role: QemuRole): readonly string[] 
   return ['-blockdev', disk, '-device', diskDevice(machine) + (isShort ? `,${SHORT_QUEUE}` : '')]
 }
 
+/**
+ * Without a geometry, QEMU guesses one from the disk's first sector, and so cannot start before the
+ * disk answers (`blkconf_geometry`). Only firmware uses it. This is what QEMU gives a large disk.
+ */
+const GEOMETRY = 'cyls=16383,heads=16,secs=63'
+
 /** The guest never sees an error: it waits for an unreachable server, and an error halts it. */
 function exportArguments(machine: QemuMachine): readonly string[] {
   const blockdev = {
@@ -401,8 +407,12 @@ function exportArguments(machine: QemuMachine): readonly string[] {
     export: machine.diskExport,
     'reconnect-delay': RECONNECT_SECONDS,
   }
-  const device = `${diskDevice(machine)},werror=stop,rerror=stop`
-  return ['-blockdev', JSON.stringify(blockdev), '-device', device]
+  const geometry = machine.firmware ? '' : `,${GEOMETRY}`
+  const device = `${diskDevice(machine)}${geometry},werror=stop,rerror=stop`
+  // Linux would have SeaBIOS read the disk before the kernel starts (`query_edd`). With a strict
+  // boot order, SeaBIOS ignores the disks that are not in it.
+  const order = machine.firmware || machine.architecture !== 'x86_64' ? [] : ['-boot', 'strict=on']
+  return ['-blockdev', JSON.stringify(blockdev), '-device', device, ...order]
 }
 
 /** Locking is off because several QEMUs read one file. A full host disk halts the guest. */

@@ -13,13 +13,13 @@ async function sendLate(): Promise<{ scene: GateScene; qemu: Socket; disk: Socke
   const folder = await mkdtemp(join(tmpdir(), 'proxy-'))
   const server = createServer().listen(join(folder, 'nbd'))
   const scene = new GateScene()
-  const proxy = new DiskProxy(undefined, scene.gate)
+  const proxy = new DiskProxy(undefined)
   onTestFinished(async () => {
     proxy[Symbol.dispose]()
     server.close()
     await rm(folder, { recursive: true })
   })
-  proxy.plugIn(join(folder, 'nbd'))
+  proxy.plugIn(join(folder, 'nbd'), scene.gate)
   const qemu = connect(`/proc/self/fd/${proxy.fd}`).resume()
   const [disk] = (await once(server, 'connection')) as [Socket]
   scene.stall(OPEN_MS)

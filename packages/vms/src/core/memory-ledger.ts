@@ -173,6 +173,10 @@ export class MemoryLedger {
     return this.#elastic.length > 0 && this.#spareMebibytes < margin
   }
 
+  hasGrant(id: string): boolean {
+    return (this.#entries.get(id)?.granted ?? 0) > 0
+  }
+
   /** Returns what a guest with a ceiling has told this machine that it needs. */
   neededBy(id: string): number | undefined {
     const entry = this.#entries.get(id)

@@ -136,7 +136,13 @@ const fromHost = z.discriminatedUnion('type', [
   /** Ask all hosts of the VM for memory. Only a daemon that names `bootMebibytes` gets it. */
   z.object({ type: z.literal('claim-memory'), claim: memoryClaim }),
   /** Queue heavy work. Only a daemon that says `hasQueue` gets it, and `end-turn`. */
-  z.object({ type: z.literal('ask-turn'), id: z.int(), kind: z.enum(['boot', 'copy']) }),
+  z.object({
+    type: z.literal('ask-turn'),
+    id: z.int(),
+    kind: z.enum(['boot', 'copy']),
+    /** True for a boot before the lease. Only a daemon that names `volumeBytes` gets it. */
+    isEarly: z.boolean().optional(),
+  }),
   z.object({ type: z.literal('end-turn'), id: z.int() }),
   /** The response to `verify`: the comparison, or why there is none. */
   z.object({
@@ -240,6 +246,8 @@ const surroundings = z.object({
   maxDelayMs: z.int().optional(),
   /** What the guest needs for a boot, if its size is a ceiling. */
   bootMebibytes: z.int().optional(),
+  /** The size of the guest's volume, if it has one. */
+  volumeBytes: z.int().optional(),
   daemonPid: z.int().optional(),
   /** True if the daemon understands `ask-turn`. */
   hasQueue: z.boolean().optional(),

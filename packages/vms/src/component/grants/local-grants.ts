@@ -100,6 +100,11 @@ export class LocalGrants implements Disposable {
     return (await Promise.all(answers)).flat()
   }
 
+  /** Returns true if a guest that waits here has a grant with which it can boot. */
+  keepsMemoryFor(name: string): boolean {
+    return this.#vms.some((vm) => vm.name === name && this.#ledger.hasGrant(vm.id))
+  }
+
   [Symbol.dispose](): void {
     this.#isStopped = true
     this.#timer?.cancel()

@@ -2,21 +2,21 @@ import {
   type AttachedDisk,
   type BootingHostDeps,
   createBootingHost,
+  DiskError,
   type DiskRequest,
   type WatchPeer,
 } from '@mycelium/endophyte'
 import { readThreadTimes } from '@mycelium/interface/system'
 import { askForDisk } from '../volume/ask-for-disk.ts'
-import { awaitBootTurn, type GuestRole } from './guest-role.ts'
+import { lowerGuestPriority } from './cpu-priority.ts'
+import { awaitBootTurn, type GuestRole, type RoleContext } from './guest-role.ts'
 import type { LeaseRelease } from './lease-release.ts'
 import { MemoryGovernor } from './memory-governor.ts'
 import { RebootWatch } from './reboot-watch.ts'
 
 /** Runs a guest on its volume, or waits as a standby to boot it from there. */
-export const hostWithDisk: GuestRole = async (
-  deps,
-  { vm, setup, near, reporter, leaseRelease, adopt, turns, daemonPid, silentSince, tell },
-) => {
+export const hostWithDisk: GuestRole = async (deps, context) => {
+  const { vm, setup, near, reporter, leaseRelease, adopt, daemonPid, silentSince, tell } = context
   const { id, self, isFirst, ttlMs, bootEpoch } = setup
   const hasStandby = (): boolean => leaseRelease.heirs.length > 0
   const daemonMs = (): number => {
@@ -28,9 +28,10 @@ export const hostWithDisk: GuestRole = async (
   const asking = { clock: deps.clock, near, hasStandby, ...(!setup.scratch && { daemonMs }) }
   const isProject = setup.systemDiskPath !== undefined
   using reboot = new RebootWatch({ clock: deps.clock, reporter }, { isProject })
+  const { prepareEarlyBoot, awaitTurn } = bootTurnsOf(context)
   const attachDisk = async (request: DiskRequest): Promise<AttachedDisk> => {
     if (request.away !== undefined) reboot.followsFailure()
-    if (request.resume === undefined) await awaitBootTurn({ turns, reporter }, request.signal)
+    if (request.resume === undefined) await awaitTurn(request.signal)
     reboot.ended('queue')
     const disk = await askForDisk(asking, { vm, id, ttlMs }, request)
     reboot.ended('volume')
@@ -40,7 +41,7 @@ export const hostWithDisk: GuestRole = async (
   const beforeBoot: MemoryGovernor['beforeBoot'] = (balloon, signal) =>
     governor.beforeBoot(balloon, signal)
   await using host = createBootingHost(
-    { ...deps, watchHost, attachDisk, beforeBoot },
+    { ...deps, watchHost, attachDisk, prepareEarlyBoot, beforeBoot },
     {
       vm,
       self,
@@ -56,6 +57,10 @@ export const hostWithDisk: GuestRole = async (
   adopt({ host, governor, hasStandby })
   reporter.listen(host)
   reboot.listen(host)
+  host.addEventListener('early-boot', ({ detail }) => {
+    reporter.bootsEarly(detail)
+    if (detail.state === 'started') lowerGuestPriority(detail.vcpuThreads)
+  })
   host.addEventListener('lease', ({ detail: { at: grantedAt } }) => {
     reporter.boots()
     host.addEventListener('machine', () =>
@@ -68,6 +73,30 @@ export const hostWithDisk: GuestRole = async (
   })
   reporter.has('backup')
   return await host.run()
+}
+
+/** An early boot takes a turn like any other, and keeps it when the lease is granted. */
+export function bootTurnsOf(context: Pick<RoleContext, 'turns' | 'reporter' | 'volumeBytes'>): {
+  readonly prepareEarlyBoot: NonNullable<BootingHostDeps['prepareEarlyBoot']>
+  readonly awaitTurn: (signal: AbortSignal) => Promise<void>
+} {
+  let early: AbortSignal | undefined
+  return {
+    prepareEarlyBoot: async (signal) => {
+      const sizeBytes = context.volumeBytes()
+      if (sizeBytes === undefined) throw new DiskError('no daemon has named the size of its volume')
+      const turn = await context.turns.take('boot', signal, { isEarly: true })
+      if (signal.aborted) turn[Symbol.dispose]()
+      signal.addEventListener('abort', () => turn[Symbol.dispose]())
+      early = signal
+      return { sizeBytes }
+    },
+    awaitTurn: async (signal) => {
+      const hasTurn = early?.aborted === false
+      early = undefined
+      if (!hasTurn) await awaitBootTurn(context, signal)
+    },
+  }
 }
 
 /** Watches another host of the VM through each channel that its process opens to this one. */

@@ -61,6 +61,8 @@ export interface RoleContext {
   readonly leaseRelease: LeaseRelease
   /** Returns the process id of the last daemon, if it has named one. */
   readonly daemonPid: () => number | undefined
+  /** Returns the size of the guest's volume, if there is a daemon that has named it. */
+  readonly volumeBytes: () => number | undefined
   /** Returns the last sign of life of a host that has just been reported as down. */
   readonly silentSince: (node: NodeId) => MonotonicMs
   readonly turns: HostTurns

@@ -317,6 +317,7 @@ class HostProcess implements AsyncDisposable {
       ...{ turns: this.#turns, copyTurns: this.#copyTurns },
       peers: () => this.#surroundings?.peers ?? [],
       silentSince: (node) => this.#network.silentSince(node),
+      volumeBytes: () => this.#control && this.#surroundings?.volumeBytes,
       daemonPid: () => this.#surroundings?.daemonPid,
       tell: (message) => this.#tell(message),
       adopt: (guest) => {

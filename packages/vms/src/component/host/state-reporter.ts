@@ -3,7 +3,7 @@ import { explainError } from '@mycelium/component'
 import type { Stall } from '@mycelium/component/core'
 import { createLineSink, withoutBlocking } from '@mycelium/component/diagnostics'
 import { diskRefusalOf } from '@mycelium/disk'
-import { type EndophyteHost, MachineStateError } from '@mycelium/endophyte'
+import { type BootingEvents, type EndophyteHost, MachineStateError } from '@mycelium/endophyte'
 import type { Clock } from '@mycelium/interface'
 import { type Advised, messageOf } from '@mycelium/interface/errors'
 import type { FailingConnection, PortRange } from '@mycelium/interface/net'
@@ -74,6 +74,10 @@ export class StateReporter {
   /** Reports that this standby has booted the guest. */
   booted(boot: NonNullable<HostState['boot']>): void {
     this.#change({ role: 'active', boot })
+  }
+
+  bootsEarly(event: BootingEvents['early-boot']): void {
+    this.#log(`early boot ${event.state}${'reason' in event ? `: ${event.reason}` : ''}`)
   }
 
   rebooted(reboot: NonNullable<HostState['reboot']>): void {

@@ -46,6 +46,7 @@ export class SurroundingsSurvey {
       hasQueue: true,
       daemonPid: process.pid,
       ...(isElastic(vm) && { bootMebibytes: leastGrant(vm) }),
+      volumeBytes: vm.volume?.bytes,
       maxDelayMs,
       portRange: links.portRange,
       peers: hosts.filter((node) => node !== membership.node),

@@ -383,6 +383,7 @@ export class VmManager implements AsyncDisposable {
         self: this.#self,
         definitions: () => definitions.all,
         hostOf: (vm) => this.#hosts?.get(vm),
+        keepsMemoryFor: (vm) => this.#grants?.keepsMemoryFor(vm) === true,
         activeOf: async (vm) => (await this.leases.view(vm)).active,
       },
       this.#init.bootOrder,

@@ -19,6 +19,8 @@ const QUESTIONS_MAX = 64
 /** A host process's request for a turn in the queue of heavy work. */
 export interface TurnRequest {
   readonly kind: Extract<FromHost, { readonly type: 'ask-turn' }>['kind']
+  /** True for a boot by a host that does not have the lease yet. */
+  readonly isEarly?: boolean | undefined
   /** Tells the host process that it may begin. */
   readonly grant: () => void
   /** Aborts when the host process ends the turn, or is gone. */
@@ -217,10 +219,11 @@ export class LocalHost {
     this.#deps.changed(message)
   }
 
-  #askTurn({ id, kind }: Extract<FromHost, { readonly type: 'ask-turn' }>): void {
+  #askTurn({ id, kind, isEarly }: Extract<FromHost, { readonly type: 'ask-turn' }>): void {
     const end = new AbortController()
     this.#turns.set(id, end)
-    this.#deps.queue({ kind, grant: () => this.tell({ type: 'turn', id }), signal: end.signal })
+    const grant = (): void => this.tell({ type: 'turn', id })
+    this.#deps.queue({ kind, isEarly, grant, signal: end.signal })
   }
 
   /** Forgets the guest's time here. A follower of the console would get its lines once more. */

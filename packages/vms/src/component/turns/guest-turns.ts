@@ -26,6 +26,8 @@ export interface GuestTurnsDeps {
   readonly heavyWork?: HeavyWork | undefined
   readonly definitions: () => readonly Pick<VmDefinition, 'name' | 'hosts' | 'isStopped'>[]
   readonly hostOf: (vm: string) => Host | undefined
+  /** Returns true if this machine keeps the memory with which a waiting guest boots. */
+  readonly keepsMemoryFor: (vm: string) => boolean
   /** Returns the node that holds a guest's lease. */
   readonly activeOf: (vm: string) => Promise<NodeId | undefined>
 }
@@ -66,9 +68,12 @@ export class GuestTurns {
     if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve))
   }
 
-  async #boot(vm: string, { grant, signal }: TurnRequest): Promise<void> {
+  async #boot(vm: string, request: TurnRequest): Promise<void> {
+    const { grant, signal, isEarly } = request
+    // Memory is claimed under the lease, and the host asks again when it has that.
+    if (isEarly && !this.#deps.keepsMemoryFor(vm)) return
     const rank = bootRankOf(vm, this.#order)
-    await this.#awaitEarlier(this.#order.slice(0, rank), signal)
+    await this.#awaitEarlier(this.#order.slice(0, rank), request)
     this.#queued.add(vm)
     try {
       const job = { kind: 'boot', name: `the boot of ${vm}`, rank } as const
@@ -81,20 +86,23 @@ export class GuestTurns {
   }
 
   /** After a power failure the host processes ask in any order, and the first finds a free core. */
-  async #awaitEarlier(earlier: readonly string[], signal: AbortSignal): Promise<void> {
+  async #awaitEarlier(earlier: readonly string[], request: TurnRequest): Promise<void> {
     const { clock } = this.#deps
+    const { signal, isEarly = false } = request
     const until = clock.now() + EARLIER_MS_MAX
     for (const vm of earlier) {
-      while (!signal.aborted && clock.now() < until && (await this.#isAboutToBoot(vm)))
+      while (!signal.aborted && clock.now() < until && (await this.#isAboutToBoot(vm, isEarly)))
         await pause(EARLIER_POLL_MS, signal, clock)
     }
   }
 
-  async #isAboutToBoot(vm: string): Promise<boolean> {
+  async #isAboutToBoot(vm: string, isEarly: boolean): Promise<boolean> {
     const { self, definitions, hostOf, activeOf } = this.#deps
     const definition = definitions().find(({ name }) => name === vm)
     if (!definition?.hosts.includes(self) || definition.isStopped) return false
     if (this.#queued.has(vm) || hostOf(vm)?.state.role === 'active') return false
+    // A host that has just failed still holds its leases.
+    if (isEarly) return true
     return await activeOf(vm).then(
       (node) => node === undefined || node === self,
       () => false, // Without a majority it cannot get its lease.

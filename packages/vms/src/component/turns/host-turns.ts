@@ -31,7 +31,7 @@ export class HostTurns {
   }
 
   /** Resolves when the work may begin. The daemon ends the turn of a boot by itself. */
-  async take(kind: Kind, signal: AbortSignal): Promise<Disposable> {
+  async take(kind: Kind, signal: AbortSignal, how?: { isEarly: true }): Promise<Disposable> {
     const id = ++this.#lastId
     const turn = {
       [Symbol.dispose]: () => void (this.#hasQueue && this.#tell({ type: 'end-turn', id })),
@@ -41,7 +41,7 @@ export class HostTurns {
       this.#lastBoot?.[Symbol.dispose]()
       this.#lastBoot = turn
     }
-    if (!this.#hasQueue || !this.#tell({ type: 'ask-turn', id, kind })) return turn
+    if (!this.#hasQueue || !this.#tell({ type: 'ask-turn', id, kind, ...how })) return turn
     const { promise, resolve: begin } = Promise.withResolvers<void>()
     this.#waiting.set(id, { kind, begin })
     try {

@@ -25,6 +25,8 @@ export const volumeResponse = z.discriminatedUnion('type', [
     socketPath: z.string(),
     exportName: z.string(),
     continuity: z.int(),
+    /** Earlier releases name none. */
+    sizeBytes: z.int().optional(),
   }),
   /** `isFinal` means that a retry cannot succeed. */
   z.object({

@@ -52,10 +52,9 @@ export async function serveDisk(
     disk.lease.lost.throwIfAborted()
     disk.lease.lost.addEventListener('abort', end)
     const { server, export: exportName } = nbdBlockdev.parse(disk.blockdev)
-    const { continuity } = disk
-    await channel.send(
-      encodeDiskMessage({ type: 'served', socketPath: server.path, exportName, continuity }),
-    )
+    const { continuity, volume } = disk
+    const served = { socketPath: server.path, exportName, continuity, sizeBytes: volume.sizeBytes }
+    await channel.send(encodeDiskMessage({ type: 'served', ...served }))
     await ended
     end()
   } catch (error) {

@@ -1,7 +1,10 @@
 import type { WatchPeer } from '@mycelium/endophyte'
 import { createMemoryChannelPair } from '@mycelium/interface/testing'
 import { expect, it } from 'vitest'
-import { hostWatchOver } from '../../../src/component/host/disk-role.ts'
+import type { FromHost } from '../../../src/component/channels/host-wire.ts'
+import { bootTurnsOf, hostWatchOver } from '../../../src/component/host/disk-role.ts'
+import { StateReporter } from '../../../src/component/host/state-reporter.ts'
+import { HostTurns } from '../../../src/component/turns/host-turns.ts'
 
 it('a host that was down counts as up when its next channel arrives', () => {
   const { signal } = new AbortController()
@@ -20,4 +23,23 @@ it('a host that was down counts as up when its next channel arrives', () => {
   reportPeer(true)
   connect()
   expect(reports.slice(-2)).toEqual([true, false])
+})
+
+it.each([
+  ['keeps its turn under the lease', false, ['ask-turn']],
+  ['that is given up ends its turn', true, ['ask-turn', 'end-turn', 'end-turn', 'ask-turn']],
+])('an early boot %s', async (_, isGivenUp, expected) => {
+  const told: FromHost['type'][] = []
+  const turns: HostTurns = new HostTurns((message) => {
+    if (message.type === 'ask-turn') queueMicrotask(() => turns.granted(message.id))
+    return told.push(message.type) > 0
+  })
+  turns.setQueue(true)
+  const reporter = new StateReporter(() => true)
+  const { prepareEarlyBoot, awaitTurn } = bootTurnsOf({ turns, reporter, volumeBytes: () => 4_096 })
+  const early = new AbortController()
+  expect(await prepareEarlyBoot(early.signal)).toEqual({ sizeBytes: 4_096 })
+  if (isGivenUp) early.abort()
+  await awaitTurn(new AbortController().signal)
+  expect(told).toEqual(expected)
 })

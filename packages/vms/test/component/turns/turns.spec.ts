@@ -90,9 +90,10 @@ function createDaemon(order: readonly string[], active: Record<string, NodeId> =
     ['dns', 'db', 'media'].map((name) => ({ name, hosts: [SELF, OTHER], isStopped: false }))
   const activeOf = (vm: string) => Promise.resolve(active[vm])
   const deps = { clock, self: SELF, heavyWork: { turn }, definitions, activeOf }
-  const turns = new GuestTurns({ ...deps, hostOf: () => undefined }, order)
-  const boot = (vm: string): void =>
-    void turns.serve(vm, { kind: 'boot', grant: () => {}, signal: NEVER })
+  const keepsMemoryFor = (vm: string): boolean => vm !== 'media'
+  const turns = new GuestTurns({ ...deps, keepsMemoryFor, hostOf: () => undefined }, order)
+  const boot = (vm: string, isEarly = false): void =>
+    void turns.serve(vm, { kind: 'boot', isEarly, grant: () => {}, signal: NEVER })
   return { clock, queued, boot }
 }
 
@@ -103,6 +104,15 @@ test("boots enter the queue in the owner's order, whichever asks first", async (
     await clock.advance(5_000)
   }
   expect(queued).toEqual(['0: the boot of dns', '2: the boot of db', '3: the boot of media'])
+})
+
+test('an early boot needs kept memory, and waits for earlier guests that others hold', async () => {
+  const { clock, queued, boot } = createDaemon(['dns'], { dns: OTHER })
+  for (const vm of ['media', 'db', 'dns']) {
+    boot(vm, true)
+    await clock.advance(1_000)
+  }
+  expect(queued).toEqual(['0: the boot of dns', '1: the boot of db'])
 })
 
 test('a boot waits for no guest that runs elsewhere, and a minute for one that fails', async () => {
