@@ -438,14 +438,14 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'plugs',
-    packages: ['endophyte', 'ram', 'gateway', 'volume'],
+    packages: ['endophyte', 'ram', 'gateway', 'volume', 'vms', 'storage', 'lease'],
     needs: ['root', 'qemu'],
     reads: ['packages/endophyte/test/{network,programs}/**'],
     short: {
-      covers: 'three pulled plugs during uploads and copies, with memory and disk compared',
+      covers: 'three pulled plugs with replicated memory, and two under PostgreSQL on a volume',
       isExclusive: true,
     },
-    long: { covers: '100 pulled plugs', isExclusive: true },
+    long: { covers: '100 pulled plugs of each kind', isExclusive: true },
   },
   {
     name: 'pods',

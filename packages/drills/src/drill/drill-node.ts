@@ -83,6 +83,11 @@ export class DrillNode implements AsyncDisposable {
     return this.#init.place.address
   }
 
+  /** The wrapper command that runs a program on this machine. */
+  get prefix(): readonly string[] {
+    return this.#init.place.prefix
+  }
+
   async found(network: string): Promise<void> {
     this.#take(await this.type(['init', '--name', network, '-o', 'json']))
   }

@@ -16,6 +16,8 @@ export const RANGE = '10.203.0.240-249'
 export interface DrillLanDeps extends Pick<FailoverDeps, 'folder' | 'signal' | 'note'> {
   /** A wrapper command for all programs of each machine. */
   readonly prefixes?: readonly (readonly string[])[]
+  /** Further arguments for the daemon of each machine. */
+  readonly args?: readonly (readonly string[])[]
   /** The data directory of each machine. By default it is in `folder`. */
   readonly dataFolders?: readonly string[]
 }
@@ -53,6 +55,7 @@ export class DrillLan implements AsyncDisposable {
     const nodeOn = (place: Place, index: number): DrillNode =>
       new DrillNode({
         ...{ name: `node-${index + 1}`, folder, dataFolder: deps.dataFolders?.[index], signal },
+        args: deps.args?.[index] ?? [],
         place: { ...place, prefix: [...(deps.prefixes?.[index] ?? []), ...place.prefix] },
       })
     this.nodes = [nodeOn(one, 0), nodeOn(other, 1)]
