@@ -19,7 +19,7 @@ export interface NewEvent {
   /** How long its subject was measured to be silent because of it. */
   readonly waitedMs?: number | undefined
   /** The duration of each of its steps, in their order. Its trace has a span for each. */
-  readonly stepsMs?: Readonly<Record<string, number>> | undefined
+  readonly stepsMs?: Readonly<Record<string, number>>
 }
 
 /** The events of this node. */

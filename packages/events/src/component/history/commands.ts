@@ -26,7 +26,7 @@ export const networkEvent = z.lazy(() =>
     stepsMs: z
       .record(label(), z.number())
       .refine((steps) => Object.keys(steps).length <= STEPS_MAX)
-      .optional(),
+      .exactOptional(),
   }),
 )
 
