@@ -51,10 +51,10 @@ export class EarlyBoot implements AsyncDisposable {
     const { clock } = this.#deps
     // QEMU reads the size only at its start.
     if (this.#guest?.sizeBytes !== sizeBytes) this.#dropGuest('its disk has another size')
-    // A QEMU that reads its disk before it answers would wait forever.
-    const giveUp = (): void => this.#dropGuest('QEMU has not started in time')
+    // A QEMU that waits for its disk itself, as it does at a reset, would never answer.
+    const giveUp = (): void => this.#dropGuest('QEMU does not answer')
     const cancel = clock.schedule(clock.now() + this.#ttlMs, giveUp)
-    await this.#guest?.started
+    await this.#guest?.check()
     cancel()
     const { failure } = this.#guest ?? {}
     if (failure !== undefined) this.#dropGuest(failure)

@@ -60,6 +60,12 @@ export class EarlyGuest implements AsyncDisposable {
     return this.#failure
   }
 
+  /** Resolves when QEMU has confirmed that the guest runs, or {@link failure} is set. */
+  async check(): Promise<void> {
+    if (!(await this.started)) return
+    await this.machine.cont().catch((error: unknown) => (this.#failure ??= messageOf(error)))
+  }
+
   /** Stops holding output. The caller must listen to the machine from the same tick on. */
   takeOutput(): HeldOutput {
     this.#holding.abort()

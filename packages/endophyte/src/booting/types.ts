@@ -82,7 +82,7 @@ export type BootingConfig = BootOrder &
 export interface BootingEvents extends EndophyteEvents {
   /** The guest has sent its first frame, or has met its first client. */
   traffic: { readonly milestone: TrafficMilestone }
-  /** A guest runs without its lease, or such a boot is given up. `machine` follows if it goes on. */
+  /** A guest runs without its lease, or that is given up. `machine` follows if it goes on. */
   'early-boot':
     | { readonly state: 'started'; readonly pid: number; readonly vcpuThreads: readonly number[] }
     | { readonly state: 'ended'; readonly reason: string }
