@@ -105,6 +105,7 @@ it(
       guests: { qemu: expect.stringMatching(/^\d+\.\d+\.\d+$/) as unknown },
       disk: { syncMsMedian: number },
       links: [{ megabitsPerSecond: number, rttMs: number }],
+      reboots: [],
       missing: [
         { part: 'takeover', reason: 'no-second-host' },
         { part: 'pause', reason: 'failed' },

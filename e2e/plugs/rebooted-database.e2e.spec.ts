@@ -1,6 +1,7 @@
 /**
- * PostgreSQL runs with `--survive disk` on two machines with a witness, and a client on each uses it
- * through that machine's gateway. The guest's machine loses power or is cut off, again and again.
+ * PostgreSQL runs with `--survive disk` on two machines with a witness, and a client on each uses
+ * it through that machine's gateway. The guest's machine loses power or is cut off, again and
+ * again. `PLUGS=10` in the environment sets how often.
  */
 import { spawn } from 'node:child_process'
 import { randomInt } from 'node:crypto'
@@ -11,6 +12,7 @@ import { DrillLan, type DrillNode, injectFailure } from '@mycelium/drills/testin
 import { preparePostgresGuest } from '@mycelium/images'
 import { shortOrLong } from '@mycelium/test-support/long-form'
 import { expect, test, vi } from 'vitest'
+import { readReboots } from '../../packages/drills/src/report/read-reboots.ts'
 import { BUNDLE } from '../../packages/node/test/bundle.ts'
 import { Place } from '../../packages/node/test/commands-kit.ts'
 import { NOT_CONTAINED } from '../support/contained-kit.ts'
@@ -137,6 +139,7 @@ test.skipIf(NOT_CONTAINED)(
       await clients.untilWritten(plug - 1, lan.nodes, randomInt(1, 20))
       // Each machine meets both kinds of failure.
       const how = plug % 4 < 2 ? 'plug' : 'cut'
+      const failedAt = Number(process.hrtime.bigint()) / 1e6
       const recover = await injectFailure(how, { victim, shown, asker: survivor })
       await clients.untilWritten(plug, [survivor])
       await recover()
@@ -148,11 +151,19 @@ test.skipIf(NOT_CONTAINED)(
       const log = readFileSync(place.path(`${survivor.name}/endophytes/${VM}.log`), 'utf8')
       const isEarly = /.*early boot (\w+)/s.exec(log)?.[1] === 'started'
       if (isEarly) earlyCount++
+      const [former, next] = [guests.at(-2)?.lastAt, guests.at(-1)?.firstAt].map((at = NaN) =>
+        Math.round(at - failedAt),
+      )
+      const answers = `Last answer after ${former} ms, next after ${next} ms.`
       const phases = await phasesOf(survivor, plug)
-      process.stdout.write(`${plug}: ${how}${isEarly ? ', booted early' : ''}. ${phases}\n`)
+      process.stdout.write(
+        `${plug}: ${how}${isEarly ? ', booted early' : ''}. ${answers} ${phases}\n`,
+      )
     }
     await untilProtected(lan)
     expectOneHistory(clients.guests, 'at the end')
+    const reported = await readReboots({ dataDir: place.path(lan.nodes[0].name) }, signal)
+    expect(reported.at(-1), 'what doctor --report reads').toHaveProperty('first answer')
     expect(earlyCount, 'the guests that have booted before their lease').toBeGreaterThan(0)
   },
 )

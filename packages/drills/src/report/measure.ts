@@ -19,6 +19,7 @@ import { DrillFailedError } from '../drill/until.ts'
 import { carryOut } from '../node-client.ts'
 import { measureDisk } from './disk.ts'
 import { readMachine } from './machine.ts'
+import { readReboots } from './read-reboots.ts'
 import { openRunFolder } from './run-folder.ts'
 import { Schedule, UnmeasurableError } from './schedule.ts'
 import { ThrowawayGuest, type ThrowawayDeps } from './throwaway-guest.ts'
@@ -30,8 +31,6 @@ const CLEANUP_MS = 15_000
 const MS_MAX = { guests: 60_000, disk: 10_000, reboots: 10_000, links: 30_000, takeover: 75_000 }
 /** The most members whose links are measured. */
 const LINKS_MAX = 2
-/** The most reboots that are taken from the history. */
-const REBOOTS_MAX = 10
 /** The time of replication in the memory drill, which gives 100 checkpoints. */
 const PAUSE_SECONDS = 10
 
@@ -111,15 +110,6 @@ async function findGuests(options: DoctorOptions): Promise<Guests> {
     accelerator: accelerator?.name ?? null,
     tier: tiers.value.works[0] ?? null,
   }
-}
-
-async function readReboots(
-  options: NodeOptions,
-  signal: AbortSignal,
-): Promise<HardwareReport['reboots']> {
-  const wanted = { type: 'vm.recovered', limit: REBOOTS_MAX }
-  const { events } = await carryOut('events.list', wanted, { paths: pathsOf(options), signal })
-  return events.flatMap(({ stepsMs }) => (stepsMs ? [stepsMs] : []))
 }
 
 /**
