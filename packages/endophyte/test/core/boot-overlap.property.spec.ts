@@ -36,12 +36,12 @@ function play(steps: Steps, check = (_: OverlapInput, _isBooting: boolean): void
 
 const stepsOf = (...inputs: OverlapInput[]): fc.Arbitrary<Steps> => {
   const afterMs = fc.oneof(fc.nat(200), fc.nat(2 * WAIT_MS), fc.nat(3 * PAUSE_MS.max))
-  return fc.array(fc.tuple(afterMs, fc.constantFrom(...inputs)), { size: 'large' })
+  return fc.array(fc.tuple(afterMs, fc.constantFrom(...inputs)), { maxLength: 40, size: 'max' })
 }
 const BEFORE_THE_LEASE: OverlapInput[] = ['down', 'down', 'up', 'taken', 'failed', 'tick']
 
-test('a guest boots early only while its host is down, and for a limited time', () => {
-  fc.assert(
+test('a guest boots early only while its host is down, and for a limited time', async () => {
+  await fc.assert(
     fc.property(stepsOf(...BEFORE_THE_LEASE), (steps) => {
       const boots = play([...steps, [WAIT_MS, 'tick']], (input, isBooting) => {
         if (input !== 'down' && input !== 'tick') expect(isBooting).toBe(false)
@@ -53,9 +53,9 @@ test('a guest boots early only while its host is down, and for a limited time', 
   )
 })
 
-test('nothing starts or ends once the lease is granted', () => {
+test('nothing starts or ends once the lease is granted', async () => {
   const all = stepsOf(...BEFORE_THE_LEASE, 'granted')
-  fc.assert(
+  await fc.assert(
     fc.property(stepsOf(...BEFORE_THE_LEASE), all, (before, after) => {
       const granted: Steps = [...before, [0, 'granted']]
       expect(play([...granted, ...after])).toEqual(play(granted))
@@ -63,9 +63,9 @@ test('nothing starts or ends once the lease is granted', () => {
   )
 })
 
-test('probes that flap for an hour cost at most a dozen boots', () => {
+test('probes that flap for an hour cost at most a dozen boots', async () => {
   const periods = fc.array(fc.integer({ min: 1_000, max: 60_000 }), { minLength: 1 })
-  fc.assert(
+  await fc.assert(
     fc.property(periods, (ms) => {
       const steps: [number, OverlapInput][] = []
       for (let total = 0; total < 3_600_000; total += steps.at(-1)![0]) {
@@ -76,8 +76,8 @@ test('probes that flap for an hour cost at most a dozen boots', () => {
   )
 })
 
-test('after any past and a quiet time, every real failure starts a boot at once', () => {
-  fc.assert(
+test('after any past and a quiet time, every real failure starts a boot at once', async () => {
+  await fc.assert(
     fc.property(stepsOf(...BEFORE_THE_LEASE), (past) => {
       const quiet: Steps = [...past, [0, 'up'], [PAUSE_MS.max, 'tick']]
       const lostToAnother: Steps = [
