@@ -84,12 +84,13 @@ const ARTIFACTS: readonly Artifact[] = [
   preloaded('device_memory', 'packages/endophyte', 'devices'),
   preloaded('hole_log', 'packages/endophyte', 'holes'),
   preloaded('network_card', 'packages/endophyte', 'card'),
+  preloaded('tpm_state', 'packages/endophyte', 'tpm'),
   addon('links', 'packages/rhizomorph', 'native/src/links/*.cc', WITH_OPENSSL),
   addon('storage', 'packages/storage', 'native/src/storage/*.cc', WITH_OPENSSL),
   addon('tap', 'packages/gateway', 'native/src/tap/*.cc', []),
 ]
 
-/** Describes a library that QEMU loads by LD_PRELOAD, from a directory of `native/src`. */
+/** Describes a library that is loaded by LD_PRELOAD, from a directory of `native/src`. */
 function preloaded(name: string, folder: string, source: string): Artifact {
   const files = `native/src/${source}/*.c`
   return {

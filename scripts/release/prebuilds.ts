@@ -5,7 +5,13 @@ export const ARCHITECTURES: readonly string[] = ['x64', 'arm64']
 const OF_LIBRARIES: Readonly<Record<string, readonly string[]>> = {
   ram: ['ram.node', 'uffd_shim.so'],
   rhizomorph: ['links.node'],
-  endophyte: ['device_memory.so', 'hole_log.so', 'network_card.so', 'mycelium-guard'],
+  endophyte: [
+    'device_memory.so',
+    'hole_log.so',
+    'network_card.so',
+    'tpm_state.so',
+    'mycelium-guard',
+  ],
   images: [
     'mycelium-init',
     'mycelium-keepalive',

@@ -34,6 +34,7 @@ import { withFlashFilter } from './disk/flash-filter.ts'
 import { HoleLog } from './hole-log.ts'
 import type { Heirs, UnreplicatedMachine, Machine, MachineEvents, StoppedState } from './machine.ts'
 import { Preload } from './preload.ts'
+import { MachineTpm } from './machine-tpm.ts'
 import { QemuBalloon } from './qemu/balloon.ts'
 import { HangCheck } from './qemu/hang-check.ts'
 import type { QemuProbe } from './qemu/probe.ts'
@@ -72,6 +73,12 @@ export interface GuardedMachineInit extends BootDevices {
   readonly networkCard?: NetworkCardInit
   /** @default none */
   readonly disk?: DiskInit
+  /**
+   * Gives a machine with `uefi` a TPM 2.0, for which the host needs swtpm. These 32 bytes encrypt
+   * its state in the first MiB of the disk.
+   * @default no TPM
+   */
+  readonly tpmKey?: Uint8Array | undefined
   /**
    * Further disks that follow `disk`, in order.
    * @default []
@@ -147,6 +154,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
   readonly #flushesInPause: number
   readonly #cardLibrary: typeof cardLibrary | undefined
   readonly #holeLog: HoleLog | undefined
+  readonly #tpm: MachineTpm | undefined
   #preload: Preload | undefined
   #guarded: GuardedProcess | undefined
   readonly #unbinding = new AbortController()
@@ -176,7 +184,8 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
     const user = qemuUser(accelerator)
     const isTracked = role !== 'try' && !exported
     const isMemoryPrivate = exported !== undefined && init.hasCeiling !== true
-    const { firmware, diskBus, reportsFreePages } = init
+    const { firmware, hasSecureBoot, diskBus, reportsFreePages, tpmKey } = init
+    if (tpmKey) this.#tpm = new MachineTpm({ key: tpmKey, role, disk, exported })
     this.#flushesInPause = flushesInPause(firmware)
     if (firmware && isTracked) this.deviceMemory = new DeviceMemory(deviceMemorySizes(firmware))
     if (hasBalloon(hardware) && isTracked) this.#holeLog = new HoleLog(memoryBytes)
@@ -201,7 +210,8 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
           accelerator,
           memoryBytes,
           vcpus: init.vcpus ?? 1,
-          ...{ kernelArguments, firmware, diskBus, reportsFreePages },
+          ...{ kernelArguments, firmware, hasSecureBoot, diskBus, reportsFreePages },
+          hasTpm: tpmKey !== undefined,
           qemuMajor: qemu.version.major,
           ...(init.networkCard && { networkCard: init.networkCard }),
           hasDisk: init.disk !== undefined,
@@ -235,7 +245,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
   async start(): Promise<void> {
     sweepVcpuQuotas()
     await this.disk?.open()
-    await this.#qemu.start()
+    await (this.#tpm ? this.#tpm.startWith(this.#qemu) : this.#qemu.start())
     this.deviceMemory?.checkMapped()
     this.#holeLog?.checkLoaded()
     if (!this.#isStopped) this.#watch = new VcpuWatch(this.pid, this.vcpuThreads)
@@ -366,6 +376,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
     this.#unbinding.abort()
     await this.#qemu.stop()
     await this.#guarded?.exited
+    await this.#tpm?.stop()
     this.#watch?.[Symbol.dispose]()
     this.#quota?.close()
     this.#quota = undefined
@@ -405,7 +416,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
       this.emit('shutdown', { cause: detail.reason })
     })
     this.#qemu.addEventListener('exited', ({ detail }) => {
-      const reason = detail.signal ?? `exit code ${detail.code ?? 'unknown'}`
+      const reason = this.#tpm?.failure ?? detail.signal ?? `exit code ${detail.code ?? 'unknown'}`
       this.emit('exited', { reason })
     })
   }
@@ -417,7 +428,8 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
         const { fd, buffer } = this.#page
         const preload = openPreload()
         this.#preload = preload
-        const inherited = descriptors.map((one) => (one === 'socket' ? 'pipe' : one))
+        const own = descriptors.map((one) => (one === 'socket' ? 'pipe' : one))
+        const inherited = [...own, ...(this.#tpm ? [this.#tpm.control] : [])]
         const env = { ...process.env }
         // The last library passes no call on to another.
         for (const library of [preload, this.#cardLibrary, this.#holeLog, this.deviceMemory]) {

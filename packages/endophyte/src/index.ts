@@ -117,6 +117,7 @@ export {
 export { type Firmware, UEFI_AREA_BYTES } from './core/firmware.ts'
 export { POWER_BUTTON_MS } from './constants.ts'
 export type { InputEvent } from './core/input-releases.ts'
+export { whyNoTpm } from './swtpm.ts'
 export { probeOffloads } from './card-library.ts'
 export { probeQemu, type QemuProbe, type QemuProbeInit } from './qemu/probe.ts'
 export { probeTiers, type TierProbe, type TierProbeInit } from './probe-tiers.ts'

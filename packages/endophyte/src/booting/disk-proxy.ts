@@ -8,7 +8,7 @@ import { serveAbsentDisk } from './absent-disk.ts'
 import type { LeaseGate } from './lease-gate.ts'
 
 /**
- * Proxies QEMU's NBD connection to whichever server currently serves the disk. QEMU may not open
+ * Proxies NBD connections to whichever server currently serves the disk. QEMU may not open
  * paths of the node. The proxy also holds the connection until the next server is there, whereas
  * QEMU's own retry could be up to 16 s late. No request passes while the VM's lease is late.
  */
@@ -17,9 +17,8 @@ export class DiskProxy implements Disposable {
   #disk: { readonly path: string; readonly gate: LeaseGate } | undefined
   /** The size of the disk, while it is withheld. */
   #withheldBytes: number | undefined
-  /** QEMU's connection. It has only one at a time. */
-  #client: Duplex | undefined
-  #server: Duplex | undefined
+  /** The connections of QEMU and of a TPM, each with its own to the server if there is one. */
+  readonly #servers = new Map<Duplex, Duplex | undefined>()
 
   /**
    * @param withheldBytes - lets QEMU start with a disk of this size, whose requests reach no server
@@ -37,38 +36,38 @@ export class DiskProxy implements Disposable {
 
   plugIn(path: string, gate: LeaseGate): void {
     this.#disk = { path, gate }
-    this.#join()
+    for (const client of this.#servers.keys()) this.#join(client)
   }
 
   /** Makes QEMU reconnect, and repeat its requests to the server that is plugged in. */
   stopWithholding(): void {
     this.#withheldBytes = undefined
-    this.#drop()
+    for (const client of this.#servers.keys()) this.#drop(client)
   }
 
   /** Drops the server. QEMU then reconnects and repeats its unanswered requests. */
   unplug(): void {
     this.#disk = undefined
-    if (this.#server) this.#drop()
+    for (const [client, server] of this.#servers) if (server) this.#drop(client)
   }
 
   [Symbol.dispose](): void {
-    this.#drop()
+    for (const client of this.#servers.keys()) this.#drop(client)
     this.#socket[Symbol.dispose]()
   }
 
   #take(client: Duplex): void {
-    this.#drop()
-    this.#client = this.#watch(client)
-    if (this.#withheldBytes === undefined) this.#join()
+    this.#servers.set(this.#watch(client, client), undefined)
+    if (this.#withheldBytes === undefined) this.#join(client)
     else serveAbsentDisk(client, this.#withheldBytes)
   }
 
-  #join(): void {
-    if (this.#withheldBytes !== undefined || !this.#disk || !this.#client || this.#server) return
-    this.#server = this.#watch(connect(this.#disk.path))
-    this.#holdWhileLate(this.#client, this.#server, this.#disk.gate)
-    joinStreams(this.#client, this.#server)
+  #join(client: Duplex): void {
+    if (this.#withheldBytes !== undefined || !this.#disk || this.#servers.get(client)) return
+    const server = this.#watch(connect(this.#disk.path), client)
+    this.#servers.set(client, server)
+    this.#holdWhileLate(client, server, this.#disk.gate)
+    joinStreams(client, server)
   }
 
   /** Call it before the streams are joined, so that these listeners run first. */
@@ -82,16 +81,14 @@ export class DiskProxy implements Disposable {
     client.once('end', () => server.writableCorked > 0 && server.destroy())
   }
 
-  #watch(socket: Duplex): Duplex {
+  #watch(socket: Duplex, client: Duplex): Duplex {
     socket.on('error', () => {}) // 'close' follows
-    return socket.once('close', () => {
-      if (socket === this.#client || socket === this.#server) this.#drop()
-    })
+    return socket.once('close', () => this.#drop(client))
   }
 
-  #drop(): void {
-    this.#client?.destroy()
-    this.#server?.destroy()
-    this.#client = this.#server = undefined
+  #drop(client: Duplex): void {
+    client.destroy()
+    this.#servers.get(client)?.destroy()
+    this.#servers.delete(client)
   }
 }

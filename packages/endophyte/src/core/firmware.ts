@@ -9,8 +9,8 @@ export type Firmware = 'bios' | 'uefi'
  * are thereby in every replica, snapshot and backup of the disk.
  */
 export const UEFI_AREA_BYTES: number = 2 ** 20
-/** The size of OVMF's variable store. */
-const VARIABLES_BYTES = 540_672
+/** The size of OVMF's variable store. The rest of that space holds the state of a TPM. */
+export const VARIABLES_BYTES = 540_672
 /** Linux needs room for two frames, and one of 1280 by 800 pixels takes 4 MiB. */
 const VIDEO_MEBIBYTES = 8
 
@@ -42,6 +42,26 @@ export function firmwareArguments(firmware: Firmware): readonly string[] {
     ...['-global', 'apic-common.vapic=off'],
     // Nothing would wake a guest that sleeps.
     ...['-global', 'ICH9-LPC.disable_s3=1', '-global', 'ICH9-LPC.disable_s4=1'],
+  ]
+}
+
+/**
+ * Only code in the CPU's system management mode may write the flash, so that the guest's system
+ * cannot change the keys. The memory of that mode is a part of guest RAM.
+ */
+export const SECURE_BOOT_ARGUMENTS: readonly string[] = [
+  ...['-machine', 'smm=on'],
+  ...['-global', 'driver=cfi.pflash01,property=secure,value=on'],
+]
+
+/**
+ * Returns the arguments for a TPM whose control channel has this descriptor. The interface CRB and
+ * the Physical Presence Interface would each have memory that no checkpoint includes.
+ */
+export function tpmArguments(descriptor: number): readonly string[] {
+  return [
+    ...['-chardev', `socket,id=tpm,fd=${descriptor}`, '-tpmdev', 'emulator,id=tpm,chardev=tpm'],
+    ...['-device', 'tpm-tis,tpmdev=tpm,ppi=off'],
   ]
 }
 

@@ -2,7 +2,13 @@
  * Builds QEMU's command line. The active host and the standbys need identical machines, down to
  * every address, so both come from one description and differ only in `-incoming defer`.
  */
-import { type Firmware, firmwareArguments, guestDiskNode } from './firmware.ts'
+import {
+  type Firmware,
+  firmwareArguments,
+  guestDiskNode,
+  SECURE_BOOT_ARGUMENTS,
+  tpmArguments,
+} from './firmware.ts'
 import { mappedDisksOf, memorySlots, nvdimmArguments } from './mapped-disks.ts'
 import { DESCRIPTOR, DESCRIPTOR_COUNT, pathOf } from './qemu-descriptors.ts'
 
@@ -61,6 +67,11 @@ export interface BootDevices {
    * @default none: QEMU starts the kernel
    */
   readonly firmware?: Firmware | undefined
+  /**
+   * Whether the flash of `uefi` is protected, as OVMF's build for Secure Boot requires.
+   * @default false
+   */
+  readonly hasSecureBoot?: boolean | undefined
   /** @default 'virtio' */
   readonly diskBus?: 'virtio' | 'sata' | undefined
 }
@@ -95,6 +106,8 @@ export interface QemuMachine extends GuestHardware, BootDevices {
   readonly hasDisk?: boolean
   /** The alternative to `hasDisk`: an export of the NBD server behind the disk descriptor. */
   readonly diskExport?: string
+  /** Whether it has a TPM, whose control channel follows the last other descriptor. */
+  readonly hasTpm?: boolean
   /** Further disks in order, as raw files from descriptor `DESCRIPTOR_COUNT` on. */
   readonly localDisks?: readonly (LocalDisk | MemoryDisk)[]
   /** Further arguments for QEMU, in order. Device addresses must be fixed. */
@@ -282,6 +295,8 @@ export function buildQemuArguments(machine: QemuMachine, role: QemuRole): string
     ...(machine.hasDisk === true ? diskArguments(machine, role) : []),
     ...(machine.diskExport === undefined ? [] : exportArguments(machine)),
     ...(machine.firmware ? firmwareArguments(machine.firmware) : []),
+    ...(machine.hasSecureBoot ? SECURE_BOOT_ARGUMENTS : []),
+    ...(machine.hasTpm ? tpmArguments(tpmDescriptor(machine)) : []),
     ...(machine.localDisks ?? []).flatMap(localDiskArguments),
     ...mapped.flatMap(nvdimmArguments),
     ...machine.deviceArguments,
@@ -355,6 +370,10 @@ function networkArguments(machine: QemuMachine): readonly string[] {
 /** Returns the number of the second card's socket, which follows the local disks. */
 export function secondCardDescriptor({ localDisks = [] }: Pick<QemuMachine, 'localDisks'>): number {
   return DESCRIPTOR_COUNT + localDisks.length
+}
+
+function tpmDescriptor(machine: QemuMachine): number {
+  return secondCardDescriptor(machine) + (machine.networkCard?.second ? 1 : 0)
 }
 
 /** Whether the machine has a balloon, for which a replicated one needs `hole-log.ts`. */
@@ -446,6 +465,9 @@ function checkMachine(machine: QemuMachine): void {
   }
   if (machine.firmware && machine.architecture !== 'x86_64') {
     throw new RangeError(`firmware needs the architecture x86_64, got ${machine.architecture}`)
+  }
+  if ((machine.hasSecureBoot || machine.hasTpm) && machine.firmware !== 'uefi') {
+    throw new RangeError(`firmware must be uefi for Secure Boot or a TPM, got ${machine.firmware}`)
   }
   const { cpuMaker = cpuModel, cpuFeatures = [], gicVersion = 2 } = machine
   if (![2, 3].includes(gicVersion)) {

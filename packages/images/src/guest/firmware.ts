@@ -19,6 +19,12 @@ const VARIABLES_BYTES = 540_672
 const PACKAGES = {
   bios: { name: 'seabios', code: 'seabios/bios-256k.bin', data: 'seabios/vgabios-stdvga.bin' },
   uefi: { name: 'ovmf', code: 'OVMF/OVMF_CODE_4M.fd', data: 'OVMF/OVMF_VARS_4M.fd' },
+  // These variables have Microsoft's and Debian's keys, and Secure Boot enabled.
+  'secure-uefi': {
+    name: 'ovmf',
+    code: 'OVMF/OVMF_CODE_4M.secboot.fd',
+    data: 'OVMF/OVMF_VARS_4M.ms.fd',
+  },
 } as const
 
 /** The world-readable files of a firmware, named after their places in an image. */
@@ -30,12 +36,13 @@ export interface FirmwareFiles {
 }
 
 /**
- * Returns Debian 13's SeaBIOS or OVMF, and downloads it if it is not cached.
+ * Returns Debian 13's SeaBIOS or OVMF, and downloads it if it is not cached. `secure-uefi` is
+ * OVMF with Secure Boot, for a machine with `hasSecureBoot`.
  *
  * Rejects with `ERR_IMAGES_GUEST` and a suggested fix, as it always does for arm64.
  */
 export async function prepareFirmware(
-  kind: OwnLoader['firmware'],
+  kind: OwnLoader['firmware'] | 'secure-uefi',
   init: GuestImageInit = {},
 ): Promise<FirmwareFiles> {
   await using build = await openBuildContext(init)
@@ -51,7 +58,7 @@ export async function prepareFirmware(
     await copyReadable(join(tree, 'usr/share', data), join(empty, 'data'))
     await rm(tree, { recursive: true })
     const { size } = await stat(join(empty, 'data'))
-    if (kind === 'uefi' && size !== VARIABLES_BYTES) {
+    if (kind !== 'bios' && size !== VARIABLES_BYTES) {
       const reason = `Debian's ${data} has ${size} bytes instead of ${VARIABLES_BYTES}`
       throw new GuestImageError({ reason, fix: 'update Mycelium' })
     }
