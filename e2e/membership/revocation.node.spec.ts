@@ -38,6 +38,7 @@ const PLANTED: Readonly<Record<string, object>> = {
   'kubernetes-agent': {},
   'kubernetes-keys': {},
   'project-key': { name: 'photos', id: '1' },
+  tpm: { name: 'desk', id: '1', hosts: [], userData: { tpmKey: '' } },
   'user-data': { name: 'web', id: '1', hosts: [], userData: { text: '' } },
   'vpn-key': {},
   'witness-login': { url: 'davs://witness.invalid/' },

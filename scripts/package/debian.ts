@@ -21,6 +21,7 @@ const DEPENDS = ['passt', 'e2fsprogs', 'ca-certificates', 'iproute2']
 /** What single features need. Each of those names its package when that is missing. */
 const SUGGESTS = [
   'qemu-utils',
+  'swtpm',
   'xz-utils',
   'nbd-client',
   'nftables',

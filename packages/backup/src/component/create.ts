@@ -60,7 +60,7 @@ export async function create(
     kind,
     name,
     isIsolated: vm.isIsolated,
-    notes: [...notes, ...ruleNotes, ...scratchNotes(subject)],
+    notes: [...notes, ...ruleNotes, ...scratchNotes(subject), ...tpmNotes(subject, role)],
   }
 }
 
@@ -80,6 +80,14 @@ export async function complete(
 export function scratchNotes(subject: Subject): string[] {
   if (subject.kind === 'volume' || subject.vm.settings.survive !== 'restart') return []
   return ['With --survive restart, volumes are on a scratch disk, which is not included.']
+}
+
+function tpmNotes({ vm: { settings } }: Guest, role: Role): string[] {
+  if (!settings.tpm || role === 'original') return []
+  return [
+    `It has a copy of the TPM of ${settings.name}, with all of its keys: each can open what the ` +
+      'other has sealed, and pass for the other.',
+  ]
 }
 
 function templateFor(vm: VmTemplate, name: string, role: Role): VmTemplate {

@@ -8,7 +8,8 @@ import { VOLUME_KEY_PREFIX } from './constants.ts'
 const version = z.literal(1)
 
 const guest = z.object({
-  version,
+  /** It is 2 if the VM has `extras`, without which earlier releases would restore it. */
+  version: z.literal([1, 2]),
   kind: z.enum(['project', 'vm']),
   vm: vmTemplate,
   /** What a project's last deploy has set outside its disk. */

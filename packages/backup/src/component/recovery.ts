@@ -15,7 +15,7 @@ import { decodeHandover } from './handover.ts'
 import { closeFormerRepositories } from './identities.ts'
 import { keyOf, nameOf, parseManifest, type Subject } from './manifest.ts'
 import { isInterruption, restoreBackup } from './restore.ts'
-import { restoreImage } from './run/images.ts'
+import { restoreImages } from './run/images.ts'
 import { failureOf, type Run, withRepository, withRunLock } from './run/run.ts'
 import { type Pending, type Target } from './store.ts'
 import { chooseSubject, listSubjects } from './subjects.ts'
@@ -154,7 +154,7 @@ async function recover(run: Run, one: Pending): Promise<string[]> {
     await record(run, key, { ...one, isBegun: true })
     if (id !== undefined) await restoreBackup(run, { id, name: key }, { ...run, isForeign: false })
     else if (subject.kind !== 'volume') {
-      await restoreImage(run, subject.vm, { ...run, isVerified: false })
+      await restoreImages(run, subject.vm, { ...run, isVerified: false })
       await create(context, { subject, name, role: 'original', content: undefined }, run)
     }
   }

@@ -10,7 +10,7 @@ import type { Context, Job } from './context.ts'
 import { create } from './create.ts'
 import { chooseKey, idOf, keyOf, nameOf, parseManifest } from './manifest.ts'
 import { reportProgress } from './progress.ts'
-import { restoreImage } from './run/images.ts'
+import { restoreImages } from './run/images.ts'
 import { listSubjects } from './subjects.ts'
 import type { RepositoryWorker } from './worker/client.ts'
 
@@ -82,7 +82,7 @@ export async function restoreBackup(
   const { sizeBytes, manifest } = await source.worker.ask('describe', backup)
   const subject = parseManifest('subject', manifest)
   if (subject.kind !== 'volume')
-    await restoreImage(source, subject.vm, { ...job, isVerified: false })
+    await restoreImages(source, subject.vm, { ...job, isVerified: false })
   const name = as ?? nameOf(subject)
   const role = name === nameOf(subject) && !isForeign ? 'original' : 'copy'
   // Any other failure, such as damage or a lack of room, would meet the next attempt too.

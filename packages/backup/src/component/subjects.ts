@@ -23,7 +23,7 @@ export async function listSubjects(context: Context, options: ActorOptions): Pro
     !['project ', THROWAWAY_OWNER].some((owner) => settings.belongsTo?.startsWith(owner))
   const all: Subject[] = [
     ...projects.map((one) => ({ version: 1, kind: 'project', ...one }) as const),
-    ...vms.filter(isOwn).map((vm) => ({ version: 1, kind: 'vm', vm }) as const),
+    ...vms.filter(isOwn).map((vm) => ({ version: vm.extras ? 2 : 1, kind: 'vm', vm }) as const),
     ...volumes
       .filter(({ belongsTo, state }) => belongsTo === undefined && state !== 'incomplete')
       .map(

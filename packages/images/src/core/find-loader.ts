@@ -44,7 +44,10 @@ export function chooseForIso(read: ReadDisk): FirmwareChoice {
   const platforms = readPlatforms(read)
   const [hasBios, hasUefi] = [platforms.has(PLATFORM.bios), platforms.has(PLATFORM.uefi)]
   if (hasBios && hasUefi) return BOTH
-  if (!hasBios && !hasUefi) throw new Refusal('it is an ISO without a boot loader for a PC')
+  if (!hasBios && !hasUefi)
+    throw new Refusal(
+      'it is an ISO without a boot loader for a PC: for a second CD, give --boot uefi',
+    )
   return { firmware: hasBios ? 'bios' : 'uefi', reason: 'its boot catalog has no other loader' }
 }
 

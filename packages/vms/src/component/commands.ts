@@ -109,6 +109,8 @@ export const VM_COMMANDS = {
         survive: survival.optional(),
         /** Echoes the input, which earlier releases ignore. */
         lanDevice: z.boolean().optional(),
+        /** True if the input has `tpm`, `secureBoot` or `cdrom`, which earlier releases ignore. */
+        hasExtras: z.boolean().optional(),
       }),
     ),
   },

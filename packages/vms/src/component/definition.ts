@@ -36,6 +36,9 @@ const node = z
 /** The id of a VM, or of the storage that a conversion has given it. */
 export const storageId = z.string().regex(/^[0-9a-f]{16}$/)
 
+/** An image that a VM has besides its own. */
+export const extraImage = z.object({ name: z.string().max(64), digest: z.string().length(64) })
+
 /** The definition of a VM. All nodes see the same one, and only authorities change it. */
 const definition = z.object({
   /**
@@ -60,8 +63,9 @@ const definition = z.object({
    *   without them. It may have everything from 10.
    * - 12: it has `lanMac`. Earlier releases would run it without that card. It may have everything
    *   from 11.
+   * - 13: it has `tpm`, `firmwareImage` or `cdromImage`. It may have everything from 12.
    */
-  version: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]),
+  version: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13]),
   name: vmName,
   /** Distinguishes this VM from a later one with the same name. */
   id: storageId,
@@ -83,10 +87,19 @@ const definition = z.object({
   hardware: guestHardware.exactOptional(),
   /** Set if its disk boots by its own loader. Its image's digest fixes the firmware's files. */
   firmware: z.enum(FIRMWARES).exactOptional(),
+  /** With Secure Boot: the firmware's files, which replace those of its image. */
+  firmwareImage: extraImage.optional(),
+  /** The ISO in its second CD drive. */
+  cdromImage: extraImage.optional(),
+  /** True if it has a TPM. */
+  tpm: z.boolean().optional(),
   ...deviceFields(),
   ...cloudFields(),
-  /** The sealed form of `cloudInit`, which it replaces. `secret.ts` has its other fields. */
-  userData: z.looseObject({ text: z.string() }).optional(),
+  /**
+   * The sealed forms of `cloudInit`, which it replaces, and of the key of its TPM's state.
+   * `secret.ts` has its other fields.
+   */
+  userData: z.looseObject({ text: z.string(), tpmKey: z.string() }).partial().optional(),
   cpus: guestCpus.default(1),
   /** Whether the guest is rebooted after it exits by itself. */
   restart: restartPolicy.default('no'),
@@ -259,6 +272,7 @@ export function isAppliance(vm: Partial<VmDefinition>): boolean {
  */
 export function versionOf(vm: Partial<VmDefinition>): VmDefinition['version'] {
   const { conversion, volumeId, folderId, unusedVolumeId, unusedFolderId } = vm
+  if (vm.tpm || vm.firmwareImage || vm.cdromImage) return 13
   if (vm.lanMac) return 12
   if (vm.userData || vm.hardware?.deviceVersion) return 11
   if (vm.firmware || vm.tuning || vm.growsRoot || (vm.shutdownSeconds ?? 0) > 60) return 10

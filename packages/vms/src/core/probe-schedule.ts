@@ -3,7 +3,7 @@ const RETRY_MS_MIN = 60_000
 const RETRY_MS_MAX = 6 * 3_600_000
 const RETRY_FACTOR = 4
 
-/** Decides when a host probes KVM: when QEMU or the device has changed, and after a failure. */
+/** Decides when a host probes KVM or swtpm: when it has changed, and after a failure. */
 export class ProbeSchedule {
   #identity: string | undefined
   #retryMs = RETRY_MS_MIN

@@ -70,6 +70,25 @@ it('is sealed once no host or gateway of an older release is left', async () => 
   expect(other.userData.opened(vm).cloudInit).toBeUndefined()
 })
 
+it("includes a TPM's key, which only the hosts and a template get", async () => {
+  const { full, host, other, pass, stored, network } = await start()
+  const tpmKey = 'a2V5IG9mIHRoZSBUUE0='
+  await full.store.change('db', ({ cloudInit: _, ...now }) =>
+    full.userData.sealed({ ...now, tpm: true, tpmKey }),
+  )
+  const vm = await pass()
+  expect(vm.version).toBe(13)
+  expect(await stored()).not.toContain(tpmKey)
+  expect(await host.userData.openedForHost(vm)).toMatchObject({ tpmKey })
+  expect(other.userData.opened(vm).tpmKey).toBeUndefined()
+  const { settings, extras } = templateOf(full.userData.opened(vm))
+  expect([settings.tpm, settings.cloudInit, extras?.tpmKey]).toEqual([true, undefined, tpmKey])
+  await network.revoke(host.node)
+  await pass()
+  const { stdout } = await full.node.run('secrets')
+  expect([stdout.includes('tpm/db'), stdout.includes('user-data/db')]).toEqual([true, false])
+})
+
 it('is opened by a new host, and reported when a host is revoked', async () => {
   const { full, host, other, old, pass, clock, network } = await start()
   old.reached = false

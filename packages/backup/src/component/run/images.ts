@@ -16,17 +16,29 @@ type Part = 'kernel' | 'initrd' | 'disk'
 /** Returns what the names of an image's backups begin with. Each of its files has its own. */
 export const imageKeyOf = (digest: string): string => `${IMAGE_KEY_PREFIX}${digest.slice(0, 32)}.`
 
-/** Saves those files of a VM's image that the repository lacks. */
-export async function saveImage(
-  run: Run,
-  { settings, imageDigest: digest }: VmTemplate,
-): Promise<void> {
+interface ImageRef {
+  readonly name: string
+  readonly digest: string
+}
+
+/** Returns a VM's own image, and those of its firmware and its second CD. */
+export function imagesIn({ settings, imageDigest: digest, extras }: VmTemplate): ImageRef[] {
+  const all = [{ name: settings.image, digest }, extras?.firmwareImage, extras?.cdromImage]
+  return all.filter((one) => one !== undefined)
+}
+
+/** Saves those files of a VM's images that the repository lacks. */
+export async function saveImages(run: Run, vm: VmTemplate): Promise<void> {
+  for (const image of imagesIn(vm)) await saveImage(run, image)
+}
+
+async function saveImage(run: Run, ref: ImageRef): Promise<void> {
   const { context, target, worker } = run
   const { backups } = await worker.ask('list', {})
-  const image = await context.vmDisks.openImage({ name: settings.image, digest }, run)
+  const image = await context.vmDisks.openImage(ref, run)
   const { kernelPath, initrdPath, diskPath, kernelArguments } = image
   const saveFile = async (part: Part, path: string): Promise<void> => {
-    const name = imageKeyOf(digest) + part
+    const name = imageKeyOf(ref.digest) + part
     if (backups.some((one) => one.name === name)) return
     await using disk = await openFileAsVolume(path)
     const { sizeBytes, fileBytes } = disk
@@ -41,7 +53,7 @@ export async function saveImage(
     const onProgress = reportProgress(
       context,
       run,
-      `saving the ${part} of the guest system '${settings.image}'`,
+      `saving the ${part} of the guest system '${ref.name}'`,
     )
     const { bytesPerSecondMax } = target
     const input = {
@@ -58,21 +70,35 @@ export async function saveImage(
   if (diskPath !== undefined) await saveFile('disk', diskPath)
 }
 
-/**
- * Gives this node a VM's image from the repository, unless it has it.
- *
- * @param isVerified - whether to read the image's backups even then, as a test does
- */
-export async function restoreImage(
-  { context, worker }: { readonly context: Context; readonly worker: RepositoryWorker },
-  { settings, imageDigest: digest }: VmTemplate,
-  { isVerified, ...job }: Job & { readonly isVerified: boolean },
+interface Source {
+  readonly context: Context
+  readonly worker: RepositoryWorker
+}
+
+interface RestoreJob extends Job {
+  /** Whether to read the backups of an image that this node has, as a test does. */
+  readonly isVerified: boolean
+}
+
+/** Gives this node those images of a VM that it lacks, from the repository. */
+export async function restoreImages(
+  source: Source,
+  vm: VmTemplate,
+  job: RestoreJob,
+): Promise<void> {
+  for (const image of imagesIn(vm)) await restoreImage(source, image, job)
+}
+
+async function restoreImage(
+  { context, worker }: Source,
+  { name: image, digest }: ImageRef,
+  { isVerified, ...job }: RestoreJob,
 ): Promise<void> {
   const { backups } = await worker.ask('list', {})
   const find = (part: Part): BackupInfo => {
     const found = backups.findLast(({ name }) => name === imageKeyOf(digest) + part)
     if (found) return found
-    throw new NotReadyError(`the repository lacks the ${part} of the image ${settings.image}`)
+    throw new NotReadyError(`the repository lacks the ${part} of the image ${image}`)
   }
   const describe = async (part: Part): Promise<Manifest<'image'>> =>
     parseManifest('image', (await worker.ask('describe', find(part))).manifest)
@@ -83,7 +109,7 @@ export async function restoreImage(
     for (const part of parts) await worker.transfer('verify', find(part), { onProgress: () => {} })
   }
   const write = async (folder: string) => {
-    job.onProgress(`restoring the image ${settings.image}`)
+    job.onProgress(`restoring the image ${image}`)
     const restore = async (part: Part): Promise<string> => {
       const [path, { fileBytes }] = [join(folder, part), await describe(part)]
       await worker.ask('restoreFile', { id: find(part).id, path, fileBytes })

@@ -9,7 +9,7 @@ import type { StoreUsage } from '../commands.ts'
 import { IMAGE_KEY_PREFIX, NETWORK_KEY, VOLUME_KEY_PREFIX } from '../constants.ts'
 import { hasDisk, parseManifest, type Subject } from '../manifest.ts'
 import { listSubjects } from '../subjects.ts'
-import { imageKeyOf } from './images.ts'
+import { imageKeyOf, imagesIn } from './images.ts'
 import { failureOf, type Run } from './run.ts'
 import { saveAll } from './save.ts'
 
@@ -140,7 +140,9 @@ export async function planExpiry(run: Run): Promise<Record<'expired' | 'kept', B
 }
 
 function imagesOf(subjects: readonly Subject[]): string[] {
-  return subjects.flatMap((one) => (one.kind === 'volume' ? [] : imageKeyOf(one.vm.imageDigest)))
+  return subjects.flatMap((one) =>
+    one.kind === 'volume' ? [] : imagesIn(one.vm).map(({ digest }) => imageKeyOf(digest)),
+  )
 }
 
 async function imagesOfBackup(

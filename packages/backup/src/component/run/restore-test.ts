@@ -8,7 +8,7 @@ import { parseManifest } from '../manifest.ts'
 import { reportProgress } from '../progress.ts'
 import { contentOf } from '../restore.ts'
 import type { Item } from '../store.ts'
-import { restoreImage } from './images.ts'
+import { restoreImages } from './images.ts'
 import { failureOf, type Run } from './run.ts'
 import { beginTestCopy, tryRemoveTestCopies } from './test-copies.ts'
 
@@ -68,7 +68,7 @@ async function test(run: Run, key: string, id: string): Promise<string> {
     )
     return 'all data matches its hashes'
   }
-  await restoreImage(run, subject.vm, { ...run, isVerified: true })
+  await restoreImages(run, subject.vm, { ...run, isVerified: true })
   let name: string
   const content = contentOf(run, { id, name: key, sizeBytes }, run)
   try {

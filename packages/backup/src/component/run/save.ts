@@ -17,7 +17,7 @@ import { isExposed } from '../secret.ts'
 import type { Item, Target } from '../store.ts'
 import { listSubjects, snapshotsOf, withLanPorts } from '../subjects.ts'
 import type { WorkerRequests } from '../worker/requests.ts'
-import { saveImage } from './images.ts'
+import { saveImages } from './images.ts'
 import { failureOf, type Run } from './run.ts'
 
 type Saved = NonNullable<Item['saved']>
@@ -124,7 +124,7 @@ async function saveSubject(run: Run, subject: Subject): Promise<Saved> {
   const [snapshots, name, key] = [snapshotsOf(context, subject), nameOf(subject), keyOf(subject)]
   const { saved: last } = await context.store.item(target, key, run)
   await removeBackupSnapshots(context, subject, last?.snapshot)
-  if (subject.kind !== 'volume') await saveImage(run, subject.vm)
+  if (subject.kind !== 'volume') await saveImages(run, subject.vm)
   const {
     id: snapshot,
     name: label,
@@ -156,7 +156,7 @@ async function saveNetwork(run: Run, subjects: Subject[]): Promise<Saved> {
   const { context } = run
   const { call, membership, clock } = context
   for (const one of subjects)
-    if (one.kind !== 'volume' && !hasDisk(one)) await saveImage(run, one.vm)
+    if (one.kind !== 'volume' && !hasDisk(one)) await saveImages(run, one.vm)
   const state = Buffer.from((await call('kv.backup', {}, run)).backup, 'base64')
   await noteIdentity(context, { target: run.target, node: membership.node }, run)
   const passphrase = randomBytes(32).toString('base64')

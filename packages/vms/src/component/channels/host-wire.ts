@@ -182,7 +182,11 @@ const setup = z.object({
     .optional(),
   systemDiskPath: z.string().exactOptional(),
   cdromPath: z.string().exactOptional(),
+  secondCdromPath: z.string().exactOptional(),
   firmware: z.enum(FIRMWARES).exactOptional(),
+  hasSecureBoot: z.boolean().exactOptional(),
+  /** The key of its TPM's state, in Base64. */
+  tpmKey: z.string().exactOptional(),
   ...deviceFields(),
   seed: z.object({ name: z.string(), ...cloudFields() }).exactOptional(),
   hasColdCeiling: z.boolean().exactOptional(),

@@ -115,6 +115,8 @@ const atMost = (max: number) => (value: unknown) => Number(value) <= max
 
 const VOLUME_LINKS =
   'spec.rhizomorphConnections: cannot be met here: a volume uses the links of its nodes'
+/** The names of Windows 11, which needs a TPM and Secure Boot: `windows-11`, `corp/Win11:pro`. */
+const WINDOWS_11 = /(?<![a-z])win(?:dows)?[-_. ]?11(?!\d)/i
 const CPUS_MAX = 255
 const LINKS_MAX = 16
 /** The strategies of `@mycelium/rhizomorph` by their names here. The first is its default. */
@@ -271,6 +273,7 @@ export function planDeployment(manifest: unknown, overrides: DeploymentOverrides
     image: overrides.image ?? imageOf(imagePath, values.get(imagePath)),
     memoryMebibytes: overrides.memoryMebibytes ?? (memorySize && mebibytesOf(memorySize)),
     backups: nodes && (isWithActive ? nodes - 1 : nodes),
+    ...(WINDOWS_11.test(String(values.get(imagePath))) && { tpm: true, secureBoot: true }),
     ...pacingOf(values),
     ...survivalOf(values),
     ...cloudOf(values, overrides.userData),

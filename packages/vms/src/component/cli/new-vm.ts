@@ -60,7 +60,8 @@ export async function createVm(
     (input.survive ?? 'memory') !== 'memory' ||
     input.encrypt ||
     input.diskMebibytes ||
-    input.lanDevice
+    input.lanDevice ||
+    (input.tpm ?? input.secureBoot ?? input.cdrom)
   ) {
     await checkDaemon(input, { paths: pathsOf(options), signal })
   }
@@ -80,13 +81,17 @@ export async function createVm(
 
 /** Rejects if the daemon is so old that it would silently ignore an option. */
 async function checkDaemon(
-  { name, image, lanDevice }: CommandOptions<'vm.create'>,
+  { name, image, lanDevice, tpm, secureBoot, cdrom }: CommandOptions<'vm.create'>,
   init: Parameters<typeof execute>[2],
 ): Promise<void> {
   const input = { name, image, network: false, survive: 'disk', lanDevice } as const
-  const plan = await execute('vm.plan', input, init)
-  if (lanDevice ? plan.lanDevice : plan.survive) return
-  const option = lanDevice ? '--lan-device' : '--survive disk'
+  const plan = await execute('vm.plan', { ...input, tpm, secureBoot, cdrom }, init)
+  const option = [
+    !plan.survive && '--survive disk',
+    lanDevice && !plan.lanDevice && '--lan-device',
+    (tpm ?? secureBoot ?? cdrom) && !plan.hasExtras && '--tpm, --secure-boot and --cdrom',
+  ].findLast(Boolean)
+  if (!option) return
   throw new NotReadyError(`the daemon is older than this command, and lacks ${option}`, {
     fix: 'restart the daemon to update it',
   })

@@ -87,7 +87,14 @@ function withoutRepeats(lines: readonly string[]): readonly string[] {
 function renderDevices(vm: Vm): readonly string[] {
   const { firmware, diskMebibytes, diskBus = 'virtio', networkModel = 'virtio' } = vm
   if (firmware === undefined) return []
-  return ['', `firmware ${firmware}, ${diskBus} disk of ${diskMebibytes} MiB, ${networkModel} card`]
+  const devices = [
+    `firmware ${firmware}${vm.secureBoot ? ' with Secure Boot' : ''}`,
+    `${diskBus} disk of ${diskMebibytes} MiB`,
+    `${networkModel} card`,
+    ...(vm.tpm ? ['TPM 2.0'] : []),
+    ...(vm.cdrom ? [`second CD ${vm.cdrom}`] : []),
+  ]
+  return ['', devices.join(', ')]
 }
 
 function renderVolume({ volume }: Vm): readonly string[] {

@@ -33,6 +33,7 @@ export interface Review {
 }
 
 const NEW_SETTINGS = ['tuning', 'diskBus', 'networkModel', 'cloudInit', 'sshKeys'] as const
+const EXTRAS = ['tpm', 'secureBoot'] as const
 const OLD_DAEMON = 'the daemon is older than this command'
 const RESTART = 'restart the daemon to update it'
 
@@ -43,7 +44,11 @@ export async function reviewManifest(
   existing: Vm | undefined,
 ): Promise<Review> {
   const first = await call('vm.plan', { ...asked, fits: true })
-  const unmet = first.unmet ?? unmetByOldDaemon(asked)
+  const unknown = first.hasExtras ? [] : EXTRAS.filter((key) => asked[key])
+  const unmet = [
+    ...(first.unmet ?? unmetByOldDaemon(asked)),
+    ...unknown.map((setting) => ignored({ setting })),
+  ]
   const wanted = withoutUnmet(asked, unmet)
   const plan = first.unmet || unmet.length === 0 ? first : await call('vm.plan', wanted)
   const changes = existing ? changesOf(existing, wanted) : []
@@ -58,10 +63,11 @@ function unmetByOldDaemon(asked: NewVm): Unmet[] {
     ...(asked.cpus > 1 ? [{ setting: 'cpus', instead: 1 }] : []),
     ...(asked.diskMebibytes && !asked.survive ? [{ setting: 'diskMebibytes' }] : []),
     ...unknown.map((setting) => ({ setting })),
-  ].map((one) => ({
-    ...one,
-    why: toDo(`${one.setting}: ignored, because ${OLD_DAEMON}`, RESTART),
-  }))
+  ].map(ignored)
+}
+
+function ignored(one: Omit<Unmet, 'why'>): Unmet {
+  return { ...one, why: toDo(`${one.setting}: ignored, because ${OLD_DAEMON}`, RESTART) }
 }
 
 /**

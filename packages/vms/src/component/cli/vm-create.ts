@@ -49,6 +49,9 @@ interface CreateOptions extends NodeOptions, PlacementRules {
   readonly disk?: number
   readonly diskBus?: (typeof DISK_BUSES)[number]
   readonly nic?: (typeof NETWORK_MODELS)[number]
+  readonly tpm?: true
+  readonly secureBoot?: true
+  readonly cdrom?: string
   readonly shutdownTimeout?: number
   readonly encrypt?: boolean
   readonly unprotected: (typeof UNPROTECTED_POLICIES)[number]
@@ -143,6 +146,9 @@ function addOwnLoaderOptions(create: Command): void {
     .option('--ssh-key <key>', 'public key, or its file, for a cloud image (repeatable)', repeated)
     .addOption(new Option('--disk-bus <bus>', `sata is ${lacking}`).choices(DISK_BUSES))
     .addOption(new Option('--nic <model>', `e1000 is ${lacking}`).choices(NETWORK_MODELS))
+    .option('--tpm', 'give a VM with UEFI a TPM 2.0; its hosts need swtpm')
+    .option('--secure-boot', "let a VM with UEFI boot only what Microsoft's keys allow")
+    .option('--cdrom <image>', 'put an ISO into a second CD drive, such as one with drivers')
     .option(
       '--shutdown-timeout <seconds>',
       `time for a system with its own loader to shut down (default: ${SHUTDOWN_SECONDS.usual})`,
@@ -203,6 +209,9 @@ function readCreateOptions(
     ...(nic && { networkModel: nic }),
     ...(shutdownTimeout && { shutdownSeconds: shutdownTimeout }),
     ...(encrypt && { encrypt }),
+    ...(given.tpm && { tpm: true }),
+    ...(given.secureBoot && { secureBoot: true }),
+    ...(given.cdrom !== undefined && { cdrom: given.cdrom }),
     ...(given.lanDevice && { lanDevice: true }),
     ...(accelerator && { accelerator }),
     ...(address !== undefined && { address }),

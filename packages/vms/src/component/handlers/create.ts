@@ -27,6 +27,13 @@ import { distanceOf, linkOf } from '../placement/host-link.ts'
 import type { HostsOptions } from '../placement/placement.ts'
 import type { FoundImage } from '../images/image-manager.ts'
 import { portsOf } from '../images/made-images.ts'
+import {
+  checkMayHaveExtras,
+  type Extras,
+  findCdrom,
+  makeExtras,
+  wantsExtras,
+} from '../own-loader/extras.ts'
 import { planOwnLoader } from '../own-loader/plan.ts'
 import { withoutUnmet } from '../manifest-changes.ts'
 import { unmetOfNew } from './fit.ts'
@@ -100,6 +107,8 @@ function withResolvedRules(
 interface DefineOptions extends AbortOptions {
   /** Returns its image. It is called after the quick checks, since it may have to build one. */
   readonly find: () => Promise<FoundImage>
+  /** The default is new ones, as far as the input asks for them. */
+  readonly extras?: Extras
   readonly fields?: Pick<Partial<VmDefinition>, 'isFilling' | 'fillId' | 'isIsolated' | 'isStopped'>
 }
 
@@ -107,7 +116,7 @@ interface DefineOptions extends AbortOptions {
 export async function defineVm(
   vms: VmManager,
   asked: CommandInput<'vm.create'>,
-  { find, fields, ...options }: DefineOptions,
+  { find, fields, extras: inherited, ...options }: DefineOptions,
 ): Promise<VmDefinition> {
   const { definitions } = vms
   const { name, backups: standbyCount, unprotected } = asked
@@ -124,18 +133,28 @@ export async function defineVm(
   const loader = planOwnLoader(input, found)
   const wishes = { ...input, ...loader }
   checkSurvival(wishes)
+  checkMayHaveExtras(vms, input)
   checkMemory(input, found)
   const survival = planSurvival(wishes, found.diskBytes)
   const placeAmong = (counted: HostsOptions) =>
     platformFor(vms, { ...wishes, ...survival }, { ...options, ...counted })
   const first = await placeAmong({})
+  const extras = inherited ?? (await makeExtras(vms, input, options))
   // Choose the address only now, because another VM may take one while the image is built.
   let way = input.network ? await networkFor(vms, input, { ...options, opens: true }) : undefined
   const { view } = await vms.leases.view(name)
   const id = randomBytes(8).toString('hex')
   const define = ({ platform, hosts }: PlatformPlan): VmDefinition => {
     const lan = lanOf(vms, input, hosts, way)
-    const kind = { ...survival, ...applianceOf(input), ...loader, ...platform, ...lan, ...fields }
+    const kind = {
+      ...survival,
+      ...applianceOf(input),
+      ...loader,
+      ...extras,
+      ...platform,
+      ...lan,
+      ...fields,
+    }
     const plain: VmDefinition = {
       ...kind,
       ...settingsOf(input),
@@ -231,7 +250,15 @@ export async function vmPlan(
   given: CommandInput<'vm.plan'>,
   options: ActorOptions,
 ): Promise<CommandResult<'vm.plan'>> {
-  const asked = inNamespace(given, options)
+  const plan = await planAny(vms, inNamespace(given, options), options)
+  return wantsExtras(given) ? { ...plan, hasExtras: true } : plan
+}
+
+async function planAny(
+  vms: VmManager,
+  asked: CommandInput<'vm.plan'>,
+  options: AbortOptions,
+): Promise<CommandResult<'vm.plan'>> {
   if (!asked.fits) return await planNew(vms, asked, options)
   const existing = await vms.definitions.find(asked.name, options)
   // The caller was admitted only for its own namespace.
@@ -259,12 +286,14 @@ async function planNew(
       checkSurvival(wishes)
       checkMaxDelay(input)
       checkLanDevice(input)
+      checkMayHaveExtras(vms, input)
       checkPrivate(input, input.ports ?? [])
       if (found === undefined) return
       checkMemory(input, found)
       planSurvival(wishes, found.diskBytes)
     })
     .catch(note)
+  await findCdrom(vms, input).catch(note)
   if (input.namespace !== undefined) {
     const after = { ...input, ...planSurvival(input, undefined) }
     await vms.definitions.checkQuota({ after }, options).catch(note)
@@ -343,10 +372,13 @@ async function platformFor(
 ): Promise<PlatformPlan> {
   const { name, apartFrom, backups, memoryMebibytes, survive, cpus, accelerator } = input
   for (const other of apartFrom) await definitionOf(vms, other)
-  const { namespace, firmware, tuning, rules, growsRoot = false } = input
-  const version = versionOf({ namespace, tuning, growsRoot, ...(firmware && { firmware }) })
+  const { namespace, firmware, tuning, rules, tpm, growsRoot = false } = input
+  const version = versionOf({ namespace, tuning, growsRoot, tpm, ...(firmware && { firmware }) })
   const size = { memoryMebibytes, memoryFloorMebibytes: input.memoryFloorMebibytes, survive }
-  const known = await vms.findHosts({ name, apartFrom, rules, tuning, version, ...size }, options)
+  const known = await vms.findHosts(
+    { name, apartFrom, rules, tuning, version, tpm, ...size },
+    options,
+  )
   if (known.length === 0) {
     throw new NotReadyError('no reachable node can host VMs', {
       fix: 'install QEMU on some: sudo apt-get install qemu-system-x86 passt',

@@ -17,12 +17,15 @@ type NewVm = CommandInput<'vm.create'>
 
 const MEBIBYTE = 2 ** 20
 const FIRST_BOOT = toDo('it cannot be changed once the VM exists', 'change it in the guest')
+const ONLY_NEW = toDo('it cannot be added once the VM exists', 'create another VM')
 const TOO_OLD = toDo('some hosts or gateways run an older release', 'update mycelium there')
 
 /** What the image and the hosts of a VM allow. */
 interface Limits {
   readonly cpusMax: number
   readonly hasOwnLoader: boolean
+  /** Why it can have no TPM, and why no Secure Boot. */
+  readonly lacks: Lacks
   /** The least size of its disk. It is undefined if it has none. */
   readonly diskBytes: number | undefined
   /** True if no node of an older release is in the way. */
@@ -30,6 +33,8 @@ interface Limits {
   /** The VM, if it exists. */
   readonly vm?: VmDefinition
 }
+
+type Lacks = Readonly<Record<'tpm' | 'secureBoot', string | undefined>>
 
 interface FitInit {
   /** It is undefined if the image is yet to be built. */
@@ -40,24 +45,37 @@ interface FitInit {
 
 /** Returns the settings that a new VM cannot have. */
 export async function unmetOfNew(
-  { placement }: VmManager,
+  vms: VmManager,
   input: NewVm,
   { image, place }: FitInit,
 ): Promise<Unmet[]> {
-  const isCurrent = placement.isReadByAll(10)
+  const isCurrent = vms.placement.isReadByAll(10)
+  const lacks = await lacksOfNew(vms, input, image)
+  const extras = { tpm: input.tpm && !lacks.tpm, secureBoot: input.secureBoot && !lacks.secureBoot }
   const hasOwnLoader = image !== undefined && ownLoaderOf(image) !== undefined
   const tuning = isCurrent ? input.tuning : undefined
   // The caller plans again, and reports why that fails.
   const cpusWith = (memoryMebibytes: number) =>
     mostCpus(input.cpus, (cpus) =>
-      place({ ...input, cpus, memoryMebibytes, tuning }).catch(() => undefined),
+      place({ ...input, ...extras, cpus, memoryMebibytes, tuning }).catch(() => undefined),
     )
   return unmetOf(input, {
-    ...{ isCurrent, hasOwnLoader },
+    ...{ isCurrent, hasOwnLoader, lacks },
     // A VM that needs too much memory must be refused for that, and not for its CPUs.
     cpusMax: (await cpusWith(input.memoryMebibytes)) ?? (await cpusWith(0)) ?? input.cpus,
     diskBytes: image?.diskBytes ?? (hasOwnLoader || image === undefined ? 0 : undefined),
   })
+}
+
+async function lacksOfNew(vms: VmManager, input: NewVm, image: FitInit['image']): Promise<Lacks> {
+  const isUefi = image !== undefined && ownLoaderOf(image)?.firmware === 'uefi'
+  const noUefi = toDo(`${input.image} does not boot by UEFI`, 'import it with --boot uefi')
+  const both = isUefi ? (vms.mayHaveExtras ? undefined : TOO_OLD) : noUefi
+  if (both !== undefined || !input.tpm) return { tpm: both, secureBoot: both }
+  const hosts = await vms.findHosts({ name: input.name, apartFrom: [], tpm: true })
+  const isUnable = hosts.length > 0 && hosts.every(({ unfit }) => unfit !== undefined)
+  const noHost = toDo('no host can run swtpm', 'sudo apt-get install swtpm')
+  return { tpm: isUnable ? noHost : undefined, secureBoot: undefined }
 }
 
 /** Returns the most CPUs that cost a VM neither a standby nor KVM, if it can be placed. */
@@ -89,6 +107,10 @@ export async function unmetOfExisting(
     vm: vm.userData ? userData.opened(vm) : vm,
     cpusMax: Math.max(vm.cpus, Math.min(...counts)),
     hasOwnLoader: vm.firmware !== undefined,
+    lacks: {
+      tpm: vm.tpm ? undefined : ONLY_NEW,
+      secureBoot: vm.firmwareImage ? undefined : ONLY_NEW,
+    },
     diskBytes: diskBytesOf(vm) || undefined,
     isCurrent: vm.version >= 10 || placement.isReadByAll(10),
   })
@@ -106,6 +128,8 @@ function unmetOf(input: NewVm, limits: Limits): Unmet[] {
     ['diskMebibytes', 'diskSize', whyNotSized(input, limits)],
     ['diskBus', 'diskBus', input.diskBus === 'sata' && ourKernel],
     ['networkModel', 'networkModel', input.networkModel === 'e1000' && ourKernel],
+    ['tpm', 'the TPM', limits.lacks.tpm],
+    ['secureBoot', 'Secure Boot', limits.lacks.secureBoot],
     ['tuning', 'isolation, selectionCriteria, connections and performance', !isCurrent && TOO_OLD],
   ] as const
   const why = `cpuCores: the VM gets ${cpusMax} and not ${cpus}, because its hosts have no more`

@@ -3,6 +3,7 @@ import type { Clock, MonotonicMs } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
 import { FINDINGS } from '../findings.ts'
 import type { ImageRef } from '../images/image-manager.ts'
+import { imagesOf } from '../own-loader/extra-images.ts'
 import { RecentFault } from './recent-fault.ts'
 
 /** The delay before a failed fetch of an image is retried. */
@@ -18,7 +19,7 @@ export interface ImageCheckDeps {
   readonly fetchImage: (image: ImageRef) => Promise<unknown>
 }
 
-/** Checks that this node has the image of one VM, and fetches it again. */
+/** Checks that this node has the images of one VM, and fetches them again. */
 export class ImageCheck {
   readonly #deps: ImageCheckDeps
   readonly #fault: RecentFault
@@ -43,12 +44,14 @@ export class ImageCheck {
     return this.#fault.shown
   }
 
-  async check({ name, image, isStopped, volume }: VmDefinition): Promise<void> {
+  async check(vm: VmDefinition): Promise<void> {
+    const { name, image, isStopped, volume } = vm
     const now = this.#deps.clock.now()
     const isIdle = isStopped && volume?.stage === 'written'
     this.#idleSince = isIdle ? Math.min(this.#idleSince, now) : Infinity
-    const values = { image: image.name, vm: name }
-    if (await this.#deps.hasImage(image)) {
+    const missing = await this.#firstMissing(vm)
+    const values = { image: (missing ?? image).name, vm: name }
+    if (missing === undefined) {
       this.#expected = this.#seen = image.digest
       this.isLacking = false
       this.#hasFetchFailed = false
@@ -58,10 +61,15 @@ export class ImageCheck {
     // A host process fetches it by itself. A VM on a volume is stopped while it is created.
     const staysStopped = volume ? now >= this.#idleSince + FIRST_START_MS : isStopped
     this.isLacking = isExpected || staysStopped
-    if (this.isLacking) this.#fetch(image)
+    if (this.isLacking) this.#fetch(missing)
     // A new host that has restarted during its first copy has lost nothing.
     if (!isExpected || (this.#seen !== image.digest && !this.#hasFetchFailed)) return
     this.#fault.report(FINDINGS[this.#hasFetchFailed ? 'image-lost' : 'vm-image-missing'](values))
+  }
+
+  async #firstMissing(vm: VmDefinition): Promise<ImageRef | undefined> {
+    for (const image of imagesOf(vm)) if (!(await this.#deps.hasImage(image))) return image
+    return undefined
   }
 
   #fetch(image: ImageRef): void {

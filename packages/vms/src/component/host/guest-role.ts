@@ -99,7 +99,7 @@ export async function machineOf(
 ): Promise<EndophyteHostDeps['machine']> {
   const { accelerator, cpus, memoryMebibytes, mac, disk } = setup
   const { kernelPath, initrdPath, kernelArguments, systemDiskPath, scratch } = setup
-  const { firmware, diskBus, cdromPath } = setup
+  const { firmware, hasSecureBoot, tpmKey, diskBus, cdromPath, secondCdromPath } = setup
   const qemu = await probeQemu(setup.hardware)
   const hardware = await hardwareOf(setup, qemu)
   const snapshotFormat = (): 1 | 2 => (latest().mayLogBlocks ? 2 : 1)
@@ -109,7 +109,8 @@ export async function machineOf(
     ...(hardware && { hardware }),
     vcpus: cpus,
     guest: { kernelPath, initrdPath },
-    ...{ kernelArguments, firmware, diskBus },
+    ...{ kernelArguments, firmware, hasSecureBoot, diskBus },
+    ...(tpmKey && { tpmKey: Buffer.from(tpmKey, 'base64') }),
     hasCeiling: setup.hasColdCeiling === true,
     memoryBytes: memoryMebibytes * 2 ** 20,
     leaseSocket,
@@ -120,7 +121,7 @@ export async function machineOf(
     ...(disk && { disk: { ...disk, setsAsideNewer: true, snapshotFormat } }),
     localDisks: [
       ...(systemDiskPath ? [await systemDiskOf(systemDiskPath)] : []),
-      ...(cdromPath ? [{ path: cdromPath, isCdrom: true }] : []),
+      ...[cdromPath, secondCdromPath].flatMap((path) => (path ? { path, isCdrom: true } : [])),
       ...seedDisksOf(setup),
       ...(scratch ? [{ path: await makeScratch(scratch), isWritable: true }] : []),
     ],

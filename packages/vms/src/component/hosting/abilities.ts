@@ -9,7 +9,7 @@ import { hardwareName, machineArchitecture } from '../schemas/hardware.ts'
 /**
  * The definition versions that this release reads. Nodes that advertise none read only version 1.
  */
-const DEFINITIONS = ['1', '2', '3', '4', '5', '6', '7', '8', '9', '10', '11', '12']
+const DEFINITIONS = ['1', '2', '3', '4', '5', '6', '7', '8', '9', '10', '11', '12', '13']
 
 export const READS_DEFINITIONS: ServiceDetails = { definitions: DEFINITIONS }
 
@@ -26,6 +26,12 @@ function knowsNewVms(details: ServiceDetails | undefined): boolean {
 /** Returns true if a node advertises that it reads definitions of this version. */
 export function readsVersion(details: ServiceDetails | undefined, version: number): boolean {
   return details?.['definitions']?.includes(`${version}`) === true
+}
+
+/** Returns why a host cannot run a VM with a TPM, if it advertises a reason. */
+export function tpmLackIn(details: ServiceDetails | undefined): { unfit: string } | undefined {
+  const [reason] = details?.['noTpm'] ?? []
+  return reason === undefined ? undefined : { unfit: `it cannot give the VM a TPM: ${reason}` }
 }
 
 const names = z.array(hardwareName)

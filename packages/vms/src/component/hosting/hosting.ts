@@ -11,9 +11,10 @@ import {
 } from '@mycelium/component'
 import { type HostAbilities, probeQemu, type QemuProbe } from '@mycelium/endophyte'
 import type { GuestImage } from '@mycelium/images'
+import { findProgram } from '@mycelium/interface/system'
 import type { ServiceDetails } from '@mycelium/spores'
 import { detailsOf, readerDetails } from './abilities.ts'
-import { VMS_SERVICE } from '../../constants.ts'
+import { DETAIL_CHARS_MAX, VMS_SERVICE } from '../../constants.ts'
 import { ProbeSchedule } from '../../core/probe-schedule.ts'
 import { FINDINGS } from '../findings.ts'
 import { detailsOfReports, type FileReport } from '../health/file-reports.ts'
@@ -91,6 +92,9 @@ export class Hosting implements AsyncDisposable {
   /** The identity of QEMU and the KVM device when the tiers were probed. */
   #trackingIdentity = ''
   #portMbit: number | undefined
+  readonly #tpmSchedule = new ProbeSchedule()
+  /** Why this machine cannot give a guest a TPM. */
+  #noTpm: string | undefined
   /** False until the first probe has shown whether this machine can host VMs. */
   isKnown = true
   /** This machine's capabilities, or undefined if it hosts no VMs. */
@@ -126,7 +130,8 @@ export class Hosting implements AsyncDisposable {
     const reports = { ...detailsOfReports(this.files), ...this.delays, ...this.memory }
     const port = this.#portMbit && { portMbit: [`${this.#portMbit}`] }
     const own = { ...detailsOf(this.abilities), ...readerDetails(this.#deps.releases) }
-    const details = { ...own, ...reasons, ...reports, ...port }
+    const tpm = this.#noTpm && { noTpm: [this.#noTpm.slice(0, DETAIL_CHARS_MAX)] }
+    const details = { ...own, ...reasons, ...reports, ...port, ...tpm }
     // A demoted node keeps its offer, which the VMs that it still hosts depend on.
     const isDemoted = this.#deps.workload?.takesWork() === false
     return [{ service: VMS_SERVICE, details: { ...details, ...(isDemoted && { demoted: [] }) } }]
@@ -161,6 +166,7 @@ export class Hosting implements AsyncDisposable {
   async #probeIfDue(): Promise<void> {
     const { clock, logger } = this.#deps
     const qemu = await this.#findQemu()
+    await this.#probeTpm()
     // It is read first, so that a change during the probe leads to another probe.
     const device = await identifyDevice(this.#kvmDevice)
     const identity = `${qemu.identity} ${device}`
@@ -181,6 +187,18 @@ export class Hosting implements AsyncDisposable {
       tier: tracking?.tier ?? 'unknown',
       hasOffloads,
     })
+  }
+
+  /** Probes swtpm when it has been installed, updated or removed, and after a failure. */
+  async #probeTpm(): Promise<void> {
+    const { clock } = this.#deps
+    const program = findProgram('swtpm')
+    const identity = await identifyProgram(program ?? '')
+    if (!this.#tpmSchedule.isDue(identity, clock.now())) return
+    const { whyNoTpm } = await import('./guest-probes.ts')
+    this.#noTpm = await whyNoTpm(this.#stopped)
+    const hasFailed = program !== undefined && this.#noTpm !== undefined
+    this.#tpmSchedule.record(identity, { hasFailed, now: clock.now() })
   }
 
   /** A probe that times out on a busy machine leaves the last result in place. */

@@ -5,6 +5,7 @@
 export {
   findNewestComposePackages,
   prepareComposeGuest,
+  prepareFirmware,
   prepareGuestImage,
   preparePostgresGuest,
   prepareRedisGuest,

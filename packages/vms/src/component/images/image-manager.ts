@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { mkdtemp, readdir, rm, stat } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { NotReadyError, UsageError } from '@mycelium/component'
 import { PeerChannel, type PeerChannelDeps } from '@mycelium/component/peers'
@@ -28,6 +28,8 @@ import type { ImageJobs } from './image-jobs.ts'
 const PREFIX = 'image/1/'
 /** The name of the system image that is built on demand. */
 export const COMPOSE = 'compose'
+/** What the names of the images with the firmware for Secure Boot begin with. */
+const SECURE_BOOT = 'secure-boot'
 
 /** Identifies an image on all nodes. */
 export interface ImageRef {
@@ -160,6 +162,24 @@ export class ImageManager implements AsyncDisposable {
       await store.importImage(name, sourceOf({ ...guest, diskPath: guest.systemDiskPath }), options)
     }
     return { name, checkedAt, packages }
+  }
+
+  /** Returns UEFI with Secure Boot as an image, after downloading it if it is not cached. */
+  async findSecureFirmware({ signal }: AbortOptions): Promise<ImageRef> {
+    const { prepareFirmware } = await import('./guest-makers.ts')
+    const options = signal && { signal }
+    return await this.#makingSystems.run(async () => {
+      const files = await this.#deps.making.prepare(SECURE_BOOT, (init) =>
+        prepareFirmware('secure-uefi', { ...init, ...options }),
+      )
+      const both = [await readFile(files.kernelPath), await readFile(files.initrdPath)]
+      const name = `${SECURE_BOOT}-${hash('sha256', Buffer.concat(both)).slice(0, 12)}`
+      const store = await this.#open()
+      const source = sourceOf({ ...files, kernelArguments: '' })
+      const known = store.listImages().find((image) => image.name === name)
+      const { digest } = known ?? (await store.importImage(name, source, options))
+      return { name, digest }
+    })
   }
 
   /** Rejects with `ERR_NODE_NOT_READY` if this machine has neither the system nor apt. */

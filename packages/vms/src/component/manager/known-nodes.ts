@@ -4,6 +4,7 @@ import { pause } from '@mycelium/interface/system'
 import { gatewaysIn, POLL_INTERVAL_MS } from '@mycelium/lan'
 import type { GatewayOffer } from '@mycelium/lan/core'
 import type { VmDefinition } from '../definition.ts'
+import { imagesOf } from '../own-loader/extra-images.ts'
 import type { KnownHost } from '../placement/fit-hosts.ts'
 import type { HostsOptions, Placement, VmToPlace } from '../placement/placement.ts'
 import type { VmManagerDeps } from './context.ts'
@@ -81,7 +82,7 @@ export class KnownNodes {
 
   /** Returns the nodes to ask for an image. Asking may cost a new link, so the likely are first. */
   imageSources(image: VmDefinition['image'], all: readonly VmDefinition[]): NodeId[] {
-    const users = all.filter((vm) => vm.image.digest === image.digest)
+    const users = all.filter((vm) => imagesOf(vm).some(({ digest }) => digest === image.digest))
     const peers = new Set(this.#deps.fabric.peers.map(({ peer }) => peer))
     const likely = [...users.flatMap(({ hosts }) => hosts), ...this.authorities]
     return [...new Set([...likely.filter((node) => peers.has(node)), ...peers])]

@@ -25,6 +25,7 @@ import { withLoad } from '../../core/machine-load.ts'
 import { LocalGrants } from '../grants/local-grants.ts'
 import { LoadSurvey } from '../load/peer-rpc.ts'
 import { readerDetails } from '../hosting/abilities.ts'
+import { bootFilesOf } from '../own-loader/extra-images.ts'
 import { UserData } from '../own-loader/user-data.ts'
 import { Consoles } from '../screen/consoles.ts'
 import { VMS_PREFIX } from '../../constants.ts'
@@ -46,6 +47,7 @@ import { HostRepair } from '../reconciler/repair.ts'
 import { MergedChannels } from '../channels/merged-channels.ts'
 import {
   mayHaveColdCeilings,
+  mayHaveExtras,
   mayHaveNewDevices,
   mayLogBlocks,
   planLanMac,
@@ -136,7 +138,7 @@ export class VmManager implements AsyncDisposable {
       resize: (name, sizeBytes, options) =>
         deps.call('volume.resize', { name, sizeBytes }, options),
       definitions: () => this.definitions,
-      imageOf: ({ image }) => this.ensureImage(image),
+      imageOf: (vm) => bootFilesOf(vm, (image) => this.ensureImage(image)),
     })
     this.placement = new Placement({
       ...deps,
@@ -213,6 +215,11 @@ export class VmManager implements AsyncDisposable {
   /** Whether a guest under KVM may get AVX. A release without it would find all hosts unfit. */
   get mayEnableAvx(): boolean {
     return mayWriteFormat(this.#deps, 'vm-cpu', 1)
+  }
+
+  /** See {@link mayHaveExtras}. */
+  get mayHaveExtras(): boolean {
+    return mayHaveExtras(this.#deps)
   }
 
   /** See {@link planLanMac}. */
@@ -403,7 +410,7 @@ export class VmManager implements AsyncDisposable {
         ttlMsMin: () => this.pair?.leaseTtlMs ?? 0,
         refusals: hosting.refusals,
         failures: hosting.failures,
-        bootImage: ({ image }) => this.ensureImage(image),
+        bootImage: (vm) => bootFilesOf(vm, (image) => this.ensureImage(image)),
         withUserData: (definition) => this.userData.openedForHost(definition),
         hasEnded: async (definition) => await this.#hasEnded(definition),
         stateChanged: (vm, state) => this.health.hostChanged(vm, state),

@@ -16,6 +16,15 @@ export function deviceFields() {
   }
 }
 
+/** The TPM 2.0 and the Secure Boot of a VM with UEFI, and the image in its second CD drive. */
+export function extraFields() {
+  return {
+    tpm: z.boolean().optional(),
+    secureBoot: z.boolean().optional(),
+    cdrom: z.string().max(64).optional(),
+  }
+}
+
 /** User data is part of the VM's definition, which every change of the VM writes again. */
 export const USER_DATA_BYTES_MAX = 32_768
 

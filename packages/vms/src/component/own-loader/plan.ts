@@ -18,12 +18,18 @@ export function planOwnLoader(
   image: Image,
 ): Pick<
   VmDefinition,
-  'firmware' | 'shutdownSeconds' | 'diskBus' | 'networkModel' | keyof CloudFields
+  'firmware' | 'shutdownSeconds' | 'diskBus' | 'networkModel' | 'tpm' | keyof CloudFields
 > {
   const { diskBus, networkModel, shutdownSeconds = SHUTDOWN_SECONDS.usual } = input
   const { firmware } = ownLoaderOf(image) ?? {}
   const cloud = cleanCloudFields(input)
+  if ((input.tpm || input.secureBoot) && firmware !== 'uefi') {
+    const option = input.tpm ? '--tpm' : '--secure-boot'
+    throw new UsageError(`${option} needs UEFI: import ${input.image} with --boot uefi`)
+  }
   if (firmware === undefined) {
+    if (input.cdrom !== undefined)
+      throw new UsageError(`${input.image} boots our kernel, and gets no CD: import it with --boot`)
     if (cloud.cloudInit ?? cloud.sshKeys)
       throw new UsageError(
         `${input.image} boots our kernel, and gets no cloud-init data: import it with --boot`,
@@ -35,7 +41,7 @@ export function planOwnLoader(
   }
   if (input.systemDisk) throw new UsageError(`${input.image} cannot be a read-only system disk`)
   const devices = { ...(diskBus && { diskBus }), ...(networkModel && { networkModel }) }
-  return { firmware, shutdownSeconds, ...devices, ...cloud }
+  return { firmware, shutdownSeconds, ...devices, ...cloud, ...(input.tpm && { tpm: true }) }
 }
 
 /** Returns the least size of a VM's disk for an image's disk, or undefined if that is an ISO. */

@@ -5,7 +5,7 @@ import { withTimeout } from '@mycelium/interface/system'
 import type { VmDefinition } from '../definition.ts'
 import { isReadForGood } from '../placement/new-formats.ts'
 import type { Placement } from '../placement/placement.ts'
-import { openUserData, sealUserData, USER_DATA } from '../secret.ts'
+import { type OpenedVm, openUserData, sealUserData, USER_DATA } from '../secret.ts'
 import type { VmStore } from '../store.ts'
 
 /** The version of a definition with sealed user data. */
@@ -20,7 +20,7 @@ export interface UserDataDeps extends NodeContext, SecretDeps {
   readonly stopped: AbortSignal
 }
 
-/** Keeps the user data of VMs sealed, from the time when all nodes that run them can open it. */
+/** Keeps the secrets of VMs sealed, from the time when all nodes that run them can open them. */
 export class UserData {
   readonly #deps: UserDataDeps
   #sealAt: MonotonicMs = -Infinity
@@ -30,21 +30,21 @@ export class UserData {
   }
 
   /** Returns the definition to store. An older release would take a sealed one for deleted. */
-  sealed(vm: VmDefinition): VmDefinition {
-    return this.#maySeal(vm) ? sealUserData(this.#deps, vm) : vm
+  sealed(vm: OpenedVm): VmDefinition {
+    return vm.tpmKey !== undefined || this.#maySeal(vm) ? sealUserData(this.#deps, vm) : vm
   }
 
   /**
-   * Returns the definition with its user data in clear. A light node that is no host gets none.
+   * Returns the definition with its secrets in clear. A light node that is no host gets none.
    * @throws {NotReadyError} this full node has not got the key yet
    */
-  opened(vm: VmDefinition): VmDefinition {
+  opened(vm: VmDefinition): OpenedVm {
     const deps = this.#deps
     return isFullNode(deps) || USER_DATA.isHeld(deps, vm) ? openUserData(deps, vm) : vm
   }
 
   /** Like {@link opened}, for a host. A new one gets the key shortly after it is listed. */
-  async openedForHost(vm: VmDefinition): Promise<VmDefinition> {
+  async openedForHost(vm: VmDefinition): Promise<OpenedVm> {
     if (vm.userData === undefined) return vm
     const deps = this.#deps
     const withKey = (now?: VmDefinition): VmDefinition | undefined =>

@@ -67,6 +67,11 @@ export function mayLogBlocks(deps: Parameters<typeof mayWriteFormat>[0]): boolea
   return mayWriteFormat(deps, 'snapshot-catalog', 2)
 }
 
+/** Returns true if a VM may get a TPM, Secure Boot or a second CD. Its backups then name those. */
+export function mayHaveExtras(deps: Parameters<typeof mayWriteFormat>[0]): boolean {
+  return mayWriteFormat(deps, 'vm-definition', 13) && mayWriteFormat(deps, 'backup-manifest', 2)
+}
+
 /** Gives a VM that is about to boot the newest devices and a ceiling, if it may have them. */
 export function withNewDevices(deps: DeviceDeps, vm: VmDefinition): VmDefinition {
   if (vm.hardware === undefined || !mayHaveNewDevices(deps, vm)) return vm

@@ -20,7 +20,7 @@ import { NODE_LINKS_SERVICE } from '@mycelium/rhizomorph/component'
 import { GATEWAY_SERVICE } from '@mycelium/lan/core'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { type VolumesOfNode, ZONE_SERVICE } from '@mycelium/storage/component'
-import { abilitiesIn, readsVersion } from '../hosting/abilities.ts'
+import { abilitiesIn, readsVersion, tpmLackIn } from '../hosting/abilities.ts'
 import { VMS_SERVICE } from '../../constants.ts'
 import type { Room } from '../../core/machine-load.ts'
 import { planVmHosts } from '../../core/plan-vm-hosts.ts'
@@ -44,7 +44,7 @@ const DRAINED = { isDemoted: true, isDrained: true } as const
 
 /** What the choice of hosts needs to know of a VM that may not exist yet. */
 export type VmToPlace = Pick<VmDefinition, 'name' | 'apartFrom' | 'rules' | 'tuning'> &
-  Partial<Pick<VmDefinition, 'version' | 'id' | 'volumeId' | 'formerHosts'>> &
+  Partial<Pick<VmDefinition, 'version' | 'id' | 'volumeId' | 'formerHosts' | 'tpm'>> &
   Partial<Omit<GuestSize, 'survive'>> & {
     readonly survive?: VmDefinition['survive'] | 'memory'
   }
@@ -61,6 +61,7 @@ const FEATURES: ReadonlyMap<number, string> = new Map([
   [10, 'this kind of VM'],
   [11, 'sealed user data'],
   [12, '--lan-device'],
+  [13, '--tpm, --secure-boot and --cdrom'],
 ])
 
 export interface PlacementDeps
@@ -237,6 +238,7 @@ export class Placement {
       // An outage of Ceph must not remove standbys, so such a host is not `unfit`.
       ...(able.length > 0 && !able.includes(host.node) && { unmet: NO_CEPH }),
       ...judgeNode(vm.rules, { node: host.node, labels: labels?.get(host.node) }),
+      ...(vm.tpm && tpmLackIn(offered.get(host.node))),
       ...(outdated.some(({ node }) => node === host.node) && { unfit: TOO_OLD }),
       ...(vm.formerHosts?.includes(host.node) && { unfit: FORMER }),
       ...(naming.some(({ node }) => node === host.node) && { needsNamedCpu: true }),

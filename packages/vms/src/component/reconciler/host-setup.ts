@@ -6,7 +6,9 @@ import { type BootImage, guestSettingArguments, ownLoaderOf } from '@mycelium/im
 import type { VmDefinition } from '../definition.ts'
 import { diskNameOf, diskOf } from './disk-folders.ts'
 import type { HostSetup } from '../channels/host-wire.ts'
+import type { BootFiles } from '../own-loader/extra-images.ts'
 import { diskContentOf } from '../own-loader/plan.ts'
+import type { OpenedVm } from '../secret.ts'
 
 interface Here extends Pick<HostSetup, 'self' | 'certificate'> {
   readonly diskFolder: string
@@ -16,14 +18,14 @@ interface Here extends Pick<HostSetup, 'self' | 'certificate'> {
 type Kernel = Pick<BootImage, 'kernelArguments'>
 
 export function setupOf(
-  vm: VmDefinition,
-  image: BootImage,
+  vm: OpenedVm,
+  image: BootFiles,
   { diskFolder, ttlMsMin, ...here }: Here,
 ): HostSetup {
   const { accelerator, hardware, cpus, memoryMebibytes, network, gateways, ttlMs, hosts } = vm
   const { isNew, bootEpoch, unprotected, pacing, survive, volume } = vm
   const { hasSystemDisk, shutdownSeconds, shape, firmware, diskBus, networkModel } = vm
-  const { kernelPath, initrdPath, diskPath } = image
+  const { kernelPath, initrdPath, diskPath, secondCdromPath } = image
   const systemDiskPath = hasSystemDisk && diskPath
   const cdromPath = ownLoaderOf(image)?.medium === 'cdrom' && diskPath
   const folder = join(diskFolder, diskNameOf(vm))
@@ -45,6 +47,9 @@ export function setupOf(
     ...(disk && { disk: { ...disk, ...diskContentOf(vm, image) } }),
     ...(systemDiskPath && { systemDiskPath }),
     ...(cdromPath && { cdromPath }),
+    ...(secondCdromPath && { secondCdromPath }),
+    ...(vm.firmwareImage && { hasSecureBoot: true }),
+    ...(vm.tpmKey && { tpmKey: vm.tpmKey }),
     ...(firmware && { firmware, ...dhcpOf(vm), ...seedOf(vm) }),
     ...(diskBus && { diskBus }),
     ...(networkModel && { networkModel }),

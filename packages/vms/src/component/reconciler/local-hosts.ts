@@ -6,7 +6,6 @@ import { join } from 'node:path'
 import { explainError, isAnswering, type NodeContext, NotReadyError } from '@mycelium/component'
 import type { Stall } from '@mycelium/component/core'
 import type { PeerRequestDeps } from '@mycelium/component/peers'
-import type { BootImage } from '@mycelium/images'
 import type { BulkChannel, Logger, MonotonicMs, NodeId, UnixMs } from '@mycelium/interface'
 import type { Advised } from '@mycelium/interface/errors'
 import { delegateLinks, DELEGATION_MS_MAX, type UnixChannels } from '@mycelium/rhizomorph'
@@ -14,6 +13,8 @@ import type { PrimaryState } from '@mycelium/spores/component'
 import { alertOf } from '../../core/vm-figures.ts'
 import type { VmDefinition } from '../definition.ts'
 import { spawnHost } from './host-folder.ts'
+import type { BootFiles } from '../own-loader/extra-images.ts'
+import type { OpenedVm } from '../secret.ts'
 import { setupOf } from './host-setup.ts'
 import {
   type FromHost,
@@ -73,9 +74,9 @@ export interface LocalHostsDeps
    * expire when the other machine fails.
    */
   readonly ttlMsMin: () => number
-  readonly bootImage: (definition: VmDefinition) => Promise<BootImage>
+  readonly bootImage: (definition: VmDefinition) => Promise<BootFiles>
   /** Returns the definition with its user data in clear. */
-  readonly withUserData: (definition: VmDefinition) => Promise<VmDefinition>
+  readonly withUserData: (definition: VmDefinition) => Promise<OpenedVm>
   /** Returns true if the guest has ended, so that its host process must not be started again. */
   readonly hasEnded: (definition: VmDefinition) => Promise<boolean>
   /** The guests that this machine's QEMU has rejected. */

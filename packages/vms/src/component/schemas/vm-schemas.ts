@@ -7,7 +7,7 @@ import { costSummary } from './costs.ts'
 import { diskScrub } from './disk-scrub.ts'
 import { applianceFields, port } from './appliance.ts'
 import { delayReport, hostLink } from './host-figures.ts'
-import { cloudFields, deviceFields, FIRMWARES } from '../own-loader/fields.ts'
+import { cloudFields, deviceFields, extraFields, FIRMWARES } from '../own-loader/fields.ts'
 import { vmTuning } from '../tuning/fields.ts'
 
 /** How many checkpoints `vm verify` compares. Each pauses the guest for about 0.2 s per GiB. */
@@ -113,6 +113,7 @@ export const vm = z.lazy(() =>
     belongsTo: z.string().optional(),
     /** Set if it boots by its own loader. It then has a screen. */
     firmware: z.enum(FIRMWARES).optional(),
+    ...extraFields(),
     /** A warning that the VM may have no Internet access, with the remedy. */
     noWayOut: z.string().optional(),
     /** `lost` means that the VM should be running but no node runs it. */
@@ -262,6 +263,7 @@ export const newVm = z.lazy(() =>
     /** If true, the settings of a manifest that cannot be met are lowered or omitted. */
     fits: z.boolean().optional(),
     ...applianceFields(),
+    ...extraFields(),
     ...deviceFields(),
     ...cloudFields(),
   }),

@@ -82,7 +82,7 @@ export async function eraseVm(deps: CopyRpcDeps, name: string, signal: AbortSign
 
 async function define(
   { vms }: Deps,
-  { settings, imageDigest: digest, isIsolated }: VmTemplate,
+  { settings, imageDigest: digest, isIsolated, extras = {} }: VmTemplate,
   content: DiskContent | undefined,
   signal: AbortSignal,
 ): Promise<VmDefinition> {
@@ -96,6 +96,7 @@ async function define(
     ...(content && isSized && { diskMebibytes: Math.ceil(content.sizeBytes / MEBIBYTE) }),
   }
   const init = {
+    extras,
     find: async () => ({ ...found, ...(content && { diskBytes: content.sizeBytes }) }),
     fields: {
       ...(content && { isFilling: true, fillId: content.resumption?.id, isStopped: true }),

@@ -75,6 +75,8 @@ describe('an example manifest from the design', () => {
     expect(deployment.vm).toMatchObject({
       name: 'windows-desktop',
       image: 'windows-11',
+      tpm: true,
+      secureBoot: true,
       memoryMebibytes: 256,
       backups: 2, // The active host is not counted.
     })
@@ -95,6 +97,17 @@ describe('a manifest', () => {
   it('needs only a VM name and an image', () => {
     const vm = { name: 'db', image: 'redis', memoryMebibytes: 256, backups: 1 }
     expect(plan(LEAST)).toMatchObject({ vm, warnings: [] })
+  })
+
+  it.for([
+    ['corp/Win11:pro', true],
+    ['windows_11_pro', true],
+    ['windows-10', undefined],
+    ['darwin11', undefined],
+    ['windows-110', undefined],
+  ] as const)('gets a TPM and Secure Boot only for Windows 11: %s', ([name, isSo]) => {
+    const { vm } = plan(LEAST.replace('redis', JSON.stringify(name)))
+    expect([vm.tpm, vm.secureBoot]).toEqual([isSo, isSo])
   })
 
   it('may have unknown fields: each yields a warning with its path', () => {

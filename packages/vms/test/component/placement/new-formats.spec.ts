@@ -70,6 +70,20 @@ async function start() {
   return { nodes, offers, readers, placement, vm, renew, lanMacOf }
 }
 
+it('a VM with a TPM passes over a host without swtpm, and one of a release', async () => {
+  const { nodes, offers, placement, vm } = await start()
+  offers.set(nodes.second, { ...CURRENT, noTpm: ['swtpm is not installed'] })
+  offers.set(nodes.spare, { ...CURRENT, definitions: ['1', '2', '12'] })
+  const reasons = async (one: VmDefinition) =>
+    (await placement.hosts(one)).map(({ unfit }) => unfit)
+  expect(await reasons(vm)).toEqual([undefined, undefined, undefined])
+  expect(await reasons(withVersion({ ...vm, tpm: true }))).toEqual([
+    undefined,
+    'it cannot give the VM a TPM: swtpm is not installed',
+    expect.stringContaining('too old'),
+  ])
+})
+
 it('a VM gets new devices in a definition that older releases do not read', async () => {
   const { nodes, offers, renew } = await start()
   offers.set(nodes.spare, UNABLE)
