@@ -27,6 +27,7 @@ export type Need =
   | 'pods'
   | 'registry'
   | 'spin'
+  | 'tpm'
   | 'vnc'
 
 /** One run of a script of package.json. */

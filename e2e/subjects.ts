@@ -237,7 +237,7 @@ export const SUBJECTS: readonly Subject[] = [
   {
     name: 'endophyte',
     packages: ['endophyte', 'ram', 'lease'],
-    needs: ['root', 'qemu'],
+    needs: ['root', 'qemu', 'tpm'],
     tests: systemTests('endophyte', 'ram', 'lease'),
     short: { covers: 'the active host and the standby, with real QEMUs' },
     long: { covers: 'PostgreSQL through the loss of each host and of all, and 20 power cuts' },
@@ -493,6 +493,13 @@ export const SUBJECTS: readonly Subject[] = [
       covers: 'the libraries in containers that restart, grow, shrink, block and share a directory',
     },
     long: { covers: 'emptied directories, more blocked event loops, and three members to one' },
+  },
+  {
+    name: 'secure-boot',
+    packages: ['endophyte', 'vms', 'images', 'backup'],
+    needs: ['root', 'qemu', 'tpm', 'mmdebstrap'],
+    short: { covers: 'Debian unlocks LUKS by its TPM, also after a takeover and a power cut' },
+    long: { covers: 'moves, rollbacks, clones, restores, `--survive disk`, and refusals' },
   },
   {
     name: 'shared-state',

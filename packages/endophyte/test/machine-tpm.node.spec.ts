@@ -1,4 +1,4 @@
-/** Tests a machine's TPM with the real QEMU and swtpm. No guest runs, and the test is the driver. */
+/** Tests a machine's TPM with the real QEMU and swtpm. The test acts as the guest's driver. */
 import { randomBytes } from 'node:crypto'
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'

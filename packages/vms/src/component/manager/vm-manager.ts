@@ -45,14 +45,7 @@ import type { ImageManager } from '../images/image-manager.ts'
 import { LocalHosts } from '../reconciler/local-hosts.ts'
 import { HostRepair } from '../reconciler/repair.ts'
 import { MergedChannels } from '../channels/merged-channels.ts'
-import {
-  mayHaveColdCeilings,
-  mayHaveExtras,
-  mayHaveNewDevices,
-  mayLogBlocks,
-  planLanMac,
-  withNewDevices,
-} from '../placement/new-formats.ts'
+import * as formats from '../placement/new-formats.ts'
 import { type HostsOptions, Placement, type VmToPlace } from '../placement/placement.ts'
 import { screenPurpose, snapshotsPurpose } from '../channels/purposes.ts'
 import { IdleDisks } from '../snapshots/idle-disks.ts'
@@ -124,7 +117,7 @@ export class VmManager implements AsyncDisposable {
     this.images = deps.images
     this.loads = new LoadSurvey({ ...deps, transport: deps.hostingTransport })
     this.idleDisks = this.#ends.use(
-      new IdleDisks(clock, diskFolderOf(paths.dataFolder), () => mayLogBlocks(deps)),
+      new IdleDisks(clock, diskFolderOf(paths.dataFolder), () => formats.mayLogBlocks(deps)),
     )
     this.leases = new VmLeases(deps, this.#stopped.signal)
     this.survey = this.#ends.use(
@@ -197,19 +190,19 @@ export class VmManager implements AsyncDisposable {
     await Promise.race([this.#definitions.whole, pause(OFFER_MS_MAX, this.#stopped.signal, clock)])
   }
 
-  /** See {@link withNewDevices}. */
+  /** See {@link formats.withNewDevices}. */
   withNewDevices(vm: VmDefinition): VmDefinition {
-    return withNewDevices({ ...this.#deps, placement: this.placement }, vm)
+    return formats.withNewDevices({ ...this.#deps, placement: this.placement }, vm)
   }
 
-  /** See {@link mayHaveColdCeilings}. */
+  /** See {@link formats.mayHaveColdCeilings}. */
   get mayHaveCeilings(): boolean {
-    return mayHaveColdCeilings(this.#deps)
+    return formats.mayHaveColdCeilings(this.#deps)
   }
 
-  /** See {@link mayHaveNewDevices}. */
+  /** See {@link formats.mayHaveNewDevices}. */
   mayHaveNewDevices(vm: Pick<VmDefinition, 'hosts' | 'gateways'>): boolean {
-    return mayHaveNewDevices({ ...this.#deps, placement: this.placement }, vm)
+    return formats.mayHaveNewDevices({ ...this.#deps, placement: this.placement }, vm)
   }
 
   /** Whether a guest under KVM may get AVX. A release without it would find all hosts unfit. */
@@ -217,14 +210,14 @@ export class VmManager implements AsyncDisposable {
     return mayWriteFormat(this.#deps, 'vm-cpu', 1)
   }
 
-  /** See {@link mayHaveExtras}. */
+  /** See {@link formats.mayHaveExtras}. */
   get mayHaveExtras(): boolean {
-    return mayHaveExtras(this.#deps)
+    return formats.mayHaveExtras(this.#deps)
   }
 
-  /** See {@link planLanMac}. */
+  /** See {@link formats.planLanMac}. */
   planLanMac(vm: Pick<VmDefinition, 'name' | 'hosts' | 'gateways'>): string {
-    return planLanMac({ ...this.#deps, placement: this.placement }, vm)
+    return formats.planLanMac({ ...this.#deps, placement: this.placement }, vm)
   }
 
   /** The faults of this machine's guests, their files and their memory. */

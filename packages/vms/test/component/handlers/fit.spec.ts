@@ -29,7 +29,7 @@ it.for([
   },
 )
 
-it('a manifest for Windows 11 still deploys over the VM that a release has made of it', async () => {
+it('a manifest for Windows 11 still deploys over the VM that a release has made', async () => {
   const unmetOf = (vm: object) => unmetOfExisting({ placement } as never, WINDOWS, someVm(vm))
   expect((await unmetOf({})).map(({ why }) => why)).toEqual([
     expect.stringMatching(/^the TPM: ignored, because it cannot be added/),
