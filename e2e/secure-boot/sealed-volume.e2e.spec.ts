@@ -24,8 +24,9 @@ describe.skipIf(NOT_TRIED)(`a TPM and Secure Boot${NOT_TRIED}`, { timeout: 3_600
     .skipIf(ONLY_LONG)
     .for([
       'memory placement unsigned',
-      'memory create move rollback clone recover',
-      'disk create takeover power',
-      'disk create daemon rollback restore',
+      'memory create move rollback',
+      'memory create clone restore',
+      'disk create daemon recover',
+      'disk create takeover power rollback',
     ])(`%s${ONLY_LONG}`, async (steps, { signal }) => await run(steps, signal))
 })
