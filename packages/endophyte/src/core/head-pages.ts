@@ -13,6 +13,8 @@ const FLAG = { zero: 0x02, page: 0x08, end: 0x10, sameBlock: 0x20, flush: 0x200 
 const PAGE_BYTES = 4_096
 const WORD_BYTES = 8
 const SECTION_HEADER_BYTES = 5
+/** The command `MIG_CMD_SWITCHOVER_START`, which precedes the last section from pc-q35-10.0 on. */
+const SWITCHOVER = Uint8Array.of(0x08, 0, 0x0b, 0, 0)
 const LIST_END = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, FLAG.end, SECTION_FOOTER)
 
 /** The place of one page's record in a head. */
@@ -37,7 +39,9 @@ function pagesIn(head: Uint8Array): readonly PageRecord[] {
     if (flags === FLAG.flush) continue
     if (flags === FLAG.end && head[at] === SECTION_FOOTER) {
       if (at + FOOTER_BYTES === head.length) return pages
-      at += FOOTER_BYTES + SECTION_HEADER_BYTES
+      at += FOOTER_BYTES
+      if (SWITCHOVER.every((byte, index) => head[at + index] === byte)) at += SWITCHOVER.length
+      at += SECTION_HEADER_BYTES
       continue
     }
     const kind = flags & ~FLAG.sameBlock

@@ -19,6 +19,11 @@ test('the pages of a block are removed, also where it continues in the next sect
   expect(withoutBlocks(whole, /video/)).toEqual(rest)
 })
 
+test('the command that pc-q35-10.0 sends between two sections is kept', () => {
+  const last = [...END, 0x08, 0, 0x0b, 0, 0, 3, 0, 0, 0, 2]
+  expect(withoutBlocks(head(last, page('video')), /video/)).toEqual(head(last))
+})
+
 test.for([head(word(0x40)), head(page('rom')).slice(0, 99), new Uint8Array(64)])(
   'a head in another format is refused: %#',
   (bytes) => expect(() => withoutBlocks(bytes, /video/)).toThrow(MigrationStreamError),
