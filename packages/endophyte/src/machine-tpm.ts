@@ -1,8 +1,7 @@
 import type { Duplex } from 'node:stream'
 import type { QemuRole } from './core/qemu-command.ts'
-import { exportedTpmDisk } from './disk/exported-tpm-disk.ts'
 import type { GuestDisk } from './disk/guest-disk.ts'
-import { TpmStore } from './disk/tpm-store.ts'
+import { type TpmDisk, TpmStore } from './disk/tpm-store.ts'
 import { QemuStartError } from './errors.ts'
 import type { Qemu } from './qemu/qemu-types.ts'
 import { Swtpm } from './swtpm.ts'
@@ -38,8 +37,8 @@ export class MachineTpm {
 
   /** Starts the TPM and then QEMU. The disk must be open. Rejects like either of them. */
   async startWith(qemu: Qemu): Promise<void> {
-    const { key, role, disk, exported } = this.#init
-    const place = exported ? exportedTpmDisk(exported.socketFd, exported.exportName) : disk?.volume
+    const { key, role } = this.#init
+    const place = await this.#openDisk()
     const failed = (reason: string): void => {
       this.failure = reason
       void qemu.stop()
@@ -63,5 +62,13 @@ export class MachineTpm {
   /** Resolves when swtpm is gone. Idempotent. */
   async stop(): Promise<void> {
     await this.#swtpm.stop()
+  }
+
+  async #openDisk(): Promise<TpmDisk | undefined> {
+    const { disk, exported } = this.#init
+    if (exported === undefined) return disk?.volume
+    // Its NBD client comes with the engine of volumes, which other hosts never load.
+    const { exportedTpmDisk } = await import('./disk/exported-tpm-disk.ts')
+    return exportedTpmDisk(exported.socketFd, exported.exportName)
   }
 }
