@@ -67,12 +67,12 @@ const X86_MODEL = 'Nehalem-v1'
 /**
  * Returns the emulated platform, which is the same on every host. The CPU claims to be from AMD,
  * because kernels enable mitigations for Intel CPUs that make each emulated system call a third
- * slower.
+ * slower. Without RDRAND, Linux spends seconds of each boot gathering entropy from timer jitter.
  */
 export function emulatedPlatform(architecture: QemuArchitecture): GuestPlatform {
   const processor =
     architecture === 'x86_64'
-      ? { cpuModel: X86_MODEL, cpuMaker: 'AuthenticAMD', cpuFeatures: INSTRUCTIONS }
+      ? { cpuModel: X86_MODEL, cpuMaker: 'AuthenticAMD', cpuFeatures: [...INSTRUCTIONS, 'rdrand'] }
       : { cpuModel: 'cortex-a72' }
   return { accelerator: 'tcg', hardware: { ...machineOf(architecture), ...processor } }
 }
