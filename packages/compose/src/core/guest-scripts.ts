@@ -1,5 +1,6 @@
 /** Generates the shell scripts that run in the guest. Every value goes through {@link quoted}. */
 import { type ComposeModel, PROJECT_FOLDER } from './project-source.ts'
+import { directStart, type Waves, wavesOf } from './direct-start.ts'
 import { bootRound, shareKeysOf, type ShareNeeds } from './shares/boot-round.ts'
 
 /** A root-only directory for the deploy state, the credentials and the two scripts. */
@@ -28,6 +29,11 @@ export interface Roster {
   readonly shares?: ShareNeeds
   /** Absent if the project is on no private network. */
   readonly hasVlans?: true
+  /**
+   * The services in groups that start one after another. Absent if only Compose can start them, and
+   * in the rosters of older releases.
+   */
+  readonly waves?: Waves
 }
 
 /**
@@ -108,18 +114,19 @@ export const REPLACE: readonly string[] = [
 
 /** Returns the script that the guest runs after each boot. Its first line is the roster. */
 export function bootScript(roster: Roster): string {
-  const { services, stopped, shares } = roster
+  const { services, stopped, shares, waves } = roster
   const compose = (...words: string[]): string => quoted('sh', `${OWN_FOLDER}/compose`, ...words)
   const wanted = Object.keys(services).filter((name) => !stopped.includes(name))
   const only = stopped.length === 0 ? [] : ['--no-deps', '--', ...wanted]
   const stop = stopped.length === 0 ? '' : compose('stop', '--', ...stopped)
+  const direct = waves ? directStart(waves.map((names) => quoted(...names))) : ''
   const start = shares
     ? bootRound({
         wanted: wanted.map((name) => quoted(name, ...(shares[name] ?? []))),
         ...{ stop, up: compose(...UP, '--no-deps', '--') },
         ...{ ownFolder: OWN_FOLDER, turnFolder: TURN_FOLDER },
       })
-    : `${stop}\n${wanted.length === 0 ? '' : compose(...UP, ...only)}`
+    : `${stop || direct}\n${wanted.length === 0 ? '' : compose(...UP, ...only)}`
   return `#${JSON.stringify(roster)}
 [ ! -e ${OWN_FOLDER}/${SETTINGS_FILE} ] || sh ${OWN_FOLDER}/${SETTINGS_FILE}
 ${roster.hasVlans ? `${quoted(...ACCEPT_VLANS)}\n` : ''}set -e
@@ -143,7 +150,9 @@ export function rosterOf(model: ComposeModel): Roster {
     const keys = withDependencies(roster, [name]).flatMap((one) => shareKeysOf(model, one))
     return keys.length === 0 ? [] : [[name, [...new Set(keys)]] as const]
   })
-  return needs.length === 0 ? roster : { ...roster, shares: Object.fromEntries(needs) }
+  if (needs.length > 0) return { ...roster, shares: Object.fromEntries(needs) }
+  const waves = wavesOf(model)
+  return waves ? { ...roster, waves } : roster
 }
 
 /** Returns these services and their transitive dependencies. */

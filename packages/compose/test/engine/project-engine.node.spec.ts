@@ -317,6 +317,29 @@ describe.skipIf(lack)(`a project's engine${lack}`, { timeout: 300_000 }, () => {
     expect(await states()).toEqual(['db running', 'web running'])
   })
 
+  it('starts plain services on boot without Compose, unless a container is missing', async () => {
+    await apply(
+      project({
+        db: { restart: 'always' },
+        web: { depends_on: { db: { condition: 'service_started' } } },
+      }),
+    )
+    const saved = '/srv/mycelium/compose.saved'
+    await native.run('sh', '-c', `mv /srv/mycelium/compose ${saved}`)
+    await native.run('sh', '-c', 'echo exit 1 > /srv/mycelium/compose')
+    try {
+      await native.reboot()
+    } finally {
+      await native.run('mv', saved, '/srv/mycelium/compose')
+    }
+    expect(await states()).toEqual(['db running', 'web running'])
+    const remove = String.raw`DELETE /containers/shop-web-1?force=1 HTTP/1.0\r\n\r\n`
+    await native.run('sh', '-c', `printf '${remove}' | nc.openbsd -U /run/docker.sock`)
+    expect(await states()).toEqual(['db running'])
+    await native.reboot()
+    expect(await states()).toEqual(['db running', 'web running'])
+  })
+
   it('reports what failed and how to fix it', async () => {
     const junk = { name: 'junk.tar', ...contentOf(Buffer.alloc(2000, 'x')) }
     await expect(apply(project({ db: {} }, { archives: [junk] }))).rejects.toThrow(
