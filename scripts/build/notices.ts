@@ -40,8 +40,11 @@ const programs = {
   keepalive: ['mycelium-keepalive', 'gcc -std=gnu17 -static guest/keepalive.c'],
   load: ['mycelium-load', 'gcc -std=gnu17 -static guest/load.c'],
   memory: ['mycelium-memory', 'gcc -std=gnu17 -static guest/{memory,reclaim,throttle}.c'],
-  reserve: ['mycelium-reserve', 'gcc -std=gnu17 -static guest/reserve.c'],
   serial: ['mycelium-serial', 'gcc -std=gnu17 -static guest/serial.c'],
+  wrappers: [
+    'mycelium-wrappers',
+    'gcc -std=gnu17 -static guest/{wrappers,firewall,network-hook,reserve}.c',
+  ],
   cni: ['mycelium-cni', 'gcc -std=gnu17 -static shim/shim.c shim/conntrack.c'],
   fuse: ['mycelium-fuse', 'gcc -std=gnu17 -static fuse/fuse.c'],
 } as const
@@ -126,14 +129,14 @@ write('rhizomorph', [nodeAddonApi])
 write('gateway', [nodeAddonApi])
 write('storage', [nodeAddonApi, cLibraryIn('fuse')])
 write('endophyte', [cLibraryIn('guard')])
-write('images', [cLibraryIn('init', 'keepalive', 'load', 'memory', 'reserve', 'serial')])
+write('images', [cLibraryIn('init', 'keepalive', 'load', 'memory', 'serial', 'wrappers')])
 write('cni', [cLibraryIn('cni')])
 write('ssh', bundled('packages/ssh/dist'))
 const ofPage = bundled('packages/page/build')
 write('page', ofPage)
 write('node', [
   ...compiled,
-  cLibraryIn('guard', 'init', 'keepalive', 'load', 'memory', 'reserve', 'serial', 'cni', 'fuse'),
+  cLibraryIn('guard', 'init', 'keepalive', 'load', 'memory', 'serial', 'wrappers', 'cni', 'fuse'),
   ...bundled('packages/node/dist/parts'),
   ...ofPage,
 ])

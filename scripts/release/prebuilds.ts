@@ -17,7 +17,7 @@ const OF_LIBRARIES: Readonly<Record<string, readonly string[]>> = {
     'mycelium-keepalive',
     'mycelium-load',
     'mycelium-memory',
-    'mycelium-reserve',
+    'mycelium-wrappers',
     'mycelium-serial',
   ],
   gateway: ['tap.node'],

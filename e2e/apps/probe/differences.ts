@@ -41,6 +41,9 @@ const KNOWN: Readonly<Record<string, readonly RegExp[]>> = {
     /^limit core-file-size$|^sysfs kernel\/mm\/|^setting net\.ipv4\.tcp_keepalive_time$/,
     /^setting vm\.(?:min_free_kbytes|percpu_pagelist_high_fraction)$/,
   ],
+  'The modules of each boot are loaded without their signatures, which saves time.': [
+    /^setting kernel\.tainted$/,
+  ],
   'Some programs close each possible file at their start.': [/^limit open-files$/],
 }
 

@@ -153,7 +153,7 @@ static unsigned number_of(const char *key) {
 }
 
 /*
- * Loads a kernel module.
+ * Loads a kernel module, and frees the memory of its file.
  * @returns 0 if it needs another module that is not loaded yet
  */
 static int insert(const char *path) {
@@ -163,6 +163,7 @@ static int insert(const char *path) {
   int is_inserted = syscall(SYS_finit_module, file, "", flags) == 0 || errno == EEXIST;
   if (!is_inserted && errno != ENOENT) fail("insert", path);
   close(file);
+  if (is_inserted) unlink(path);
   return is_inserted;
 }
 

@@ -1,9 +1,6 @@
 /*
  * Keeps a part of the Compose guest's disks, in blocks and in inodes, free for the engine.
  *
- *   reserve        sets the limits; the guest runs it once its disks are mounted
- *   crun, runc     under these names it wraps the container runtime, and then runs the real one
- *
  * The limits are an ext4 quota on project 0, to which every file belongs by default. Only processes
  * with CAP_SYS_RESOURCE may exceed a quota: the engine has it, and root in a container does not.
  *
@@ -12,6 +9,8 @@
  * before its program starts. The layers of Mycelium's own containers do not move. See ADR 76.
  */
 #define _GNU_SOURCE
+#include "reserve.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -174,44 +173,14 @@ static void limit_layer(const char *container) {
   nftw(path, limit_entry, WALK_DESCRIPTORS_MAX, FTW_DEPTH | FTW_MOUNT | FTW_PHYS);
 }
 
-static int has_argument(char **arguments, const char *word) {
-  while (*++arguments)
-    if (!strcmp(*arguments, word)) return 1;
-  return 0;
+/* A failure must not keep a container from starting, and the boot has already reported it. */
+void renew_reserve(const char *starting) {
+  if (access(DISKS[0].report, F_OK) == 0) limit_disks();
+  if (starting) limit_layer(starting);
 }
 
-/* A command in a container would otherwise inherit the engine's protection from the OOM killer. */
-static void give_up_protection(void) {
-  int file = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
-  if (file < 0) return;
-  if (write(file, "0", 1) < 0) perror("oom_score_adj");
-  close(file);
-}
-
-/*
- * Images come and go between the starts and ends of containers, so the limits are renewed at both.
- * A failure must not keep a container from starting, and the boot has already reported it.
- */
-static int wrap_runtime(const char *name, int count, char **arguments) {
-  int is_start = has_argument(arguments, "start");
-  if (is_start || has_argument(arguments, "delete")) {
-    if (access(DISKS[0].report, F_OK) == 0) limit_disks();
-    if (is_start) limit_layer(arguments[count - 1]);
-  }
-  if (has_argument(arguments, "exec")) give_up_protection();
-  char path[PATH_MAX];
-  snprintf(path, sizeof path, "/usr/bin/%s", name);
-  if (access(path, X_OK) < 0) snprintf(path, sizeof path, "/usr/sbin/%s", name);
-  arguments[0] = path;
-  execv(path, arguments);
-  perror(path);
-  return 127;
-}
-
-int main(int count, char **arguments) {
-  const char *name = basename(arguments[0]);
-  if (strcmp(name, "reserve")) return wrap_runtime(name, count, arguments);
-  if (set_project(LAYERS, LAYERS_PROJECT) == 0) return limit_disks() < 0;
+int set_reserve(void) {
+  if (set_project(LAYERS, LAYERS_PROJECT) == 0) return limit_disks();
   perror(LAYERS);
-  return 1;
+  return -1;
 }

@@ -20,8 +20,16 @@ const SOURCES = {
   keepalive: ['keepalive.c'],
   load: ['load.c'],
   memory: ['memory.c', 'reclaim.c', 'reclaim.h', 'throttle.c', 'throttle.h'],
-  reserve: ['reserve.c'],
   serial: ['serial.c'],
+  wrappers: [
+    'wrappers.c',
+    'firewall.c',
+    'firewall.h',
+    'network-hook.c',
+    'network-hook.h',
+    'reserve.c',
+    'reserve.h',
+  ],
 } as const
 
 /** Returns one of our static guest programs: the prebuilt one, or else one compiled here. */

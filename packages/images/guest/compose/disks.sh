@@ -24,7 +24,6 @@ check_disk() {
 
 # Gives a file system project quotas, also one that an older system made. It fails on a full one.
 enable_quota() {
-  /run/bin/modprobe quota_v2 || return
   [ "$(superblock "$1" 620 4)" != 00000000 ] || /usr/sbin/tune2fs -Q prjquota "$1"
 }
 
@@ -53,6 +52,7 @@ shorten_queue() {
 }
 
 mount_disks() {
+  load_modules disks
   shorten_queue
   ln -s /proc/mounts /etc/mtab
   mount_disk /dev/vda /data
@@ -64,9 +64,8 @@ mount_disks() {
   [ ! -b /dev/vdc ] || mount_disk /dev/vdc /scratch
 }
 
-# Keeps a part of each disk for the engine. ../reserve.c explains why it wraps the runtimes.
+# Keeps a part of each disk for the engine. See ../reserve.c.
 keep_reserve() {
   mkdir -p -m 710 /var/lib/docker/overlay2 /run/mycelium-reserve
-  for name in crun runc; do ln -s /etc/guest/reserve /run/bin/$name; done
-  /etc/guest/reserve 2> /run/check || say "keeps no reserve: $(tail -n 1 /run/check)"
+  /etc/guest/wrappers reserve 2> /run/check || say "keeps no reserve: $(tail -n 1 /run/check)"
 }

@@ -23,6 +23,8 @@ ask() {
 
 # keep_running PROGRAM ARGUMENT...: restarts it, backing off to 32 s if it ends within a minute
 keep_running() {
+  # A busy Go program wakes a monitor thread every 20 us. With this slack, it waits for a tick.
+  echo 4000000 > /proc/self/timerslack_ns
   pause=1
   until [ -e /run/stopping ]; do
     began=$(date +%s)
@@ -39,6 +41,17 @@ keep_running() {
   done
 }
 
+# configure PATH: replaces a configuration file by the input. Until the disks are mounted, PATH is a
+# pipe, on which its program waits after seconds of initializing itself.
+configure() {
+  cat > "$1.own"
+  if [ -p "$1" ] && [ ! -e /run/stopping ]; then
+    { mv "$1.own" "$1" && cat "$1"; } > "$1"
+  else
+    mv "$1.own" "$1"
+  fi
+}
+
 # keep_containers true|false: whether containers keep running when the engine stops
 keep_containers() {
   {
@@ -46,7 +59,7 @@ keep_containers() {
     # A deploy stores the default bridge and the address pools, which avoid the LAN's subnets.
     sed 's/^{//; s/}$/,/' /srv/mycelium/subnets.json 2> /dev/null
     sed 's/^{//; s|/usr/bin/crun|/run/bin/crun|' /etc/docker/daemon.json
-  } > /run/daemon.json
+  } | configure /run/daemon.json
 }
 
 # Its idle connections are probed after 5 minutes instead of 15 s: see ../keepalive.c.
@@ -70,7 +83,15 @@ clear_stale_task() {
   ask POST "/containers/$1/start" > /dev/null
 }
 
-await_engine() { until [ -S /run/docker.sock ] && ask GET /_ping > /dev/null; do sleep 1; done; }
+# await COMMAND...: tries often at first, and once a second if that has not helped for a minute
+await() {
+  tries=0
+  until "$@"; do usleep $(((tries += 1) < 600 ? 100000 : 1000000)); done
+}
+
+# The engine listens early, and answers once it has started.
+pings() { [ -S /run/docker.sock ] && ask GET /_ping > /dev/null; }
+await_engine() { await pings; }
 
 # Restarts the engine once it has removed the stale endpoints of an interrupted container start.
 # By then it has reserved their published ports, and it frees those only for an endpoint that a
@@ -104,17 +125,24 @@ watch_log() {
   done
 }
 
+# Starts the engine's programs. They wait for `release_engine` before they use a disk.
 start_engine() {
   echo 300 > /proc/sys/net/ipv4/tcp_keepalive_time
-  mkfifo /run/log
+  mkfifo /run/log /run/containerd.toml /run/daemon.json
   watch_log <> /run/log | logger -t engine &
-  keep_containers true
-  keep_running containerd --config /etc/guest/containerd.toml &
+  keep_running containerd --config /run/containerd.toml &
   keep_running dockerd --config-file /run/daemon.json --pidfile /run/dockerd.pid \
     --containerd /run/containerd/containerd.sock --storage-driver overlay2 \
     --host unix:///run/docker.sock --host tcp://0.0.0.0:2376 \
     --tlsverify --tlscacert /run/boot/ca.pem --tlscert $identity --tlskey $identity &
   engine=$!
+}
+
+release_engine() {
+  configure /run/containerd.toml < /etc/guest/containerd.toml
+  # If the engine does not reach containerd, it waits a second or more before its next try.
+  await [ -S /run/containerd/containerd.sock ]
+  keep_containers true
 }
 
 # The engine ends the containers, each with its own signal and timeout. Stopped one by one, they
@@ -131,20 +159,25 @@ stop_engine() {
   [ -s /run/dockerd.pid ] && kill "$(cat /run/dockerd.pid)" && wait $engine
 }
 
-# On a different scratch disk, containers lack their volumes, so Compose recreates both.
+# On a different scratch disk, containers lack their volumes, so Compose recreates both. If
+# none has a volume, they stay.
 forget_containers_of_other_disk() {
   [ -b /dev/vdc ] && [ ! -e /run/volumes-kept ] || return 0
   uuid=$(superblock /dev/vdc 104 16)
   [ "$uuid" = "$(cat /data/guest/scratch 2> /dev/null)" ] && return
-  for id in $(ls /var/lib/docker/containers); do
-    ask DELETE "/containers/$id?force=1" > /dev/null
-  done
+  if grep -qs '"Type":"volume"' /var/lib/docker/containers/*/config.v2.json; then
+    for id in $(ls /var/lib/docker/containers); do
+      ask DELETE "/containers/$id?force=1" > /dev/null
+    done
+  fi
   echo "$uuid" > /data/guest/scratch
 }
 
 start_project() {
+  release_engine
   await_engine
   while [ -e /run/stale-ports ]; do sleep 1; done
+  /etc/guest/wrappers firewall > /run/log 2>&1 || say 'cannot apply the rules of its firewall'
   say 'engine has started'
   ask GET /images/mycelium-tools/json > /dev/null ||
     ask POST /images/load /usr/share/mycelium/tools.tar > /run/log

@@ -14,14 +14,14 @@ kernel/threads-max 131072
 net/core/rmem_max 8388608
 net/core/wmem_max 8388608
 net/ipv4/ping_group_range 0 2147483647
+net/netfilter/nf_conntrack_buckets 32768
+net/netfilter/nf_conntrack_expect_max 128
+net/netfilter/nf_conntrack_max 262144
 net/unix/max_dgram_qlen 512
 vm/max_map_count 1048576
 vm/overcommit_memory 1
 END
   for file in /proc/sys/user/max_*_namespaces; do echo 65536 > "$file"; done
-  # Connection tracking then allows eight times as many connections.
-  mkdir /etc/modprobe.d
-  echo 'options nf_conntrack hashsize=32768' > /etc/modprobe.d/limits.conf
   ulimit -n 524288
   ulimit -u unlimited
   ulimit -i 65536
@@ -42,11 +42,6 @@ add_file_systems() {
   mount -t bpf bpf /sys/fs/bpf
   mount -t debugfs debugfs /sys/kernel/debug
   mount -t tracefs tracefs /sys/kernel/tracing
-}
-
-# The kernel loads their tables on demand, but not these two, and few containers may load modules.
-load_older_iptables() {
-  /run/bin/modprobe -a ip_tables ip6_tables || say 'cannot load the older iptables'
 }
 
 # A deploy writes this script. The project's boot script repeats it, for modules that load later.

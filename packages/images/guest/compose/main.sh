@@ -37,7 +37,6 @@ write_boot_files() {
 }
 
 prepare_system() {
-  mount -t ext4 -o ro /dev/vdb1 /usr || fail 'cannot mount the system disk'
   mount -t tmpfs -o mode=755 tmpfs /run
   mount -t cgroup2 cgroup2 /sys/fs/cgroup
   mount --make-rshared /
@@ -51,14 +50,26 @@ prepare_system() {
   syslogd -O /var/log/messages -s 256 -b 1
 }
 
-# An emulator translates a program anew for each address at which it is loaded, and the engine
-# starts these two some 80 times. They read nothing from outside, so they do without random ones.
-fix_addresses() {
-  mkdir /run/bin
-  for name in iptables modprobe; do
-    printf '#!/bin/sh\nexec linux64 -R /usr/sbin/%s "$@"\n' $name > /run/bin/$name
-    chmod +x /run/bin/$name
+# load_modules GROUP: loads the modules that ../../src/compose/boot-files.ts has prepared, once
+load_modules() {
+  [ -d "/etc/guest/modules/$1" ] || return 0
+  for file in "/etc/guest/modules/$1"/*; do insmod "$file" || say "cannot load ${file##*/}"; done
+  rm -r "/etc/guest/modules/$1"
+}
+
+mount_system() {
+  map_system && return
+  load_modules disks
+  mount -t ext4 -o ro /dev/vdb1 /usr || fail 'cannot mount the system disk'
+}
+
+# ../wrappers.c says what each of these names does.
+install_wrappers() {
+  mkdir /run/bin /run/firewall
+  for name in bin/crun bin/runc bin/iptables bin/modprobe hook; do
+    ln -s /etc/guest/wrappers /run/$name
   done
+  touch /run/firewall/filter /run/firewall/nat
   # The kernel runs /sbin/modprobe. That name must stay, since programs in containers run it too.
   rm /sbin && mkdir /sbin && ln -s /run/bin/modprobe /sbin
   PATH=/run/bin:$PATH
@@ -83,7 +94,7 @@ stand_in_for_lan_card() {
 
 wait_for_power_button() {
   if [ -d /sys/firmware/acpi ]; then
-    /run/bin/modprobe -a button evdev
+    load_modules button
     button=$(grep -l 'Power Button' /sys/class/input/event*/device/name | cut -d / -f 5 | tail -n 1)
     dd if="/dev/input/$button" of=/dev/null bs=24 count=1 status=none
   else
@@ -93,8 +104,9 @@ wait_for_power_button() {
 }
 
 prepare_system
-fix_addresses
-map_system
+mount_system
+install_wrappers
+load_modules engine
 raise_limits
 add_devices
 add_file_systems
@@ -104,6 +116,8 @@ report_free_pages
 button=$!
 write_boot_files
 [ -s /run/boot/ca.pem ] || fail 'needs the boot file ca.pem'
+start_engine
+# In a failover, the guest may wait here for the lease. All that needs no disk belongs above.
 mount_disks
 say 'disks are mounted'
 keep_reserve
@@ -113,9 +127,7 @@ watch_memory
 mkdir /run/serial
 /etc/guest/serial serve /run/serial &
 if [ -e /sys/class/net/eth1 ]; then close_lan_card; else stand_in_for_lan_card; fi
-load_older_iptables
 apply_project_settings
-start_engine
 start_project &
 project=$!
 wait $button

@@ -1,5 +1,7 @@
 import { chmod, readFile, stat, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
+import { constants } from 'node:zlib'
+import type { CpioEntry } from '../core/cpio.ts'
 import { guestEntries, programKernelArguments } from '../core/guest.ts'
 import { MAPPED_STEP_BYTES, mappedDiskHeader } from '../core/mapped-disk.ts'
 import { treeOfFolder } from '../guest/folder-tree.ts'
@@ -13,6 +15,7 @@ import {
 import { readTree } from '../guest/packaged-guest.ts'
 import { packDisk } from '../import/pack.ts'
 import { SOURCES_FOLDER, staticProgram } from '../static-programs.ts'
+import { prepareBootFiles } from './boot-files.ts'
 import { prepareSystem, rootEntries, systemRecipe } from './compose-tree.ts'
 import { createDebianDownloads } from './debian-downloads.ts'
 import {
@@ -37,6 +40,7 @@ export interface ComposeGuest extends GuestImage {
 }
 
 const BLANK_BYTES = 1_048_576
+const OWN_FOLDER = 'root/etc/guest'
 
 const KERNEL_SETTINGS = [
   // Otherwise a one-byte write could allocate 2 MiB, also on the standbys.
@@ -61,27 +65,11 @@ const KERNEL_SETTINGS = [
 export async function prepareComposeGuest(init: ComposeGuestInit = {}): Promise<ComposeGuest> {
   await using build = await openBuildContext(init)
   const system = await prepareSystem(build, init)
-  const { kernelPath, kernelPackage, modules } = await readKernel(system)
+  const { kernelPath, kernelPackage } = await readKernel(system)
   const disks = await prepareDisks(system, build)
-  const program = {
-    arguments: ['/usr/bin/busybox', 'sh', '/etc/guest/main.sh'],
-    environment: ['PATH=/usr/sbin:/usr/bin', 'HOME=/root'],
-  }
-  const parts = { init: await staticProgram('init', build), program, modules: await modules() }
-  const busybox = await readFile(join(system, 'tree/usr/bin/busybox'))
-  const helpers = []
-  for (const name of ['reserve', 'memory', 'keepalive', 'serial'] as const) {
-    const content = await staticProgram(name, build)
-    helpers.push({ type: 'file', path: `root/etc/guest/${name}`, mode: 0o755, content } as const)
-  }
-  const initrdPath = await packInitramfs(build, 'compose', [
-    ...guestEntries(parts),
-    ...rootEntries().map((entry) => ({ ...entry, path: `root/${entry.path}` })),
-    { type: 'file', path: 'root/usr/bin/busybox', mode: 0o755, content: busybox },
-    folderEntry('root/etc/guest'),
-    ...helpers,
-    ...(await readTree(join(SOURCES_FOLDER, 'compose'), 'root/etc/guest')),
-  ])
+  // An emulator takes longer to decompress these few megabytes than to read them.
+  const entries = await initramfsEntries(system, build)
+  const initrdPath = await packInitramfs(build, 'compose', entries, constants.Z_NO_COMPRESSION)
   return {
     kernelPath,
     kernelPackage,
@@ -102,6 +90,41 @@ export async function findNewestComposePackages(init: NewestPackagesInit = {}): 
   await using build = await openBuildContext(init)
   await using apt = createDebianDownloads(build)
   return await newestPackagesOf(systemRecipe(build), apt, init)
+}
+
+async function initramfsEntries(system: string, build: BuildContext): Promise<CpioEntry[]> {
+  const program = {
+    // The guest's own programs run at fixed addresses: see guest/wrappers.c.
+    arguments: [
+      '/usr/bin/busybox',
+      'linux64',
+      '-R',
+      '/usr/bin/busybox',
+      'sh',
+      '/etc/guest/main.sh',
+    ],
+    environment: ['PATH=/usr/sbin:/usr/bin', 'HOME=/root'],
+  }
+  const found = await readTree(await prepareBootFiles(system, build), OWN_FOLDER)
+  const isEarly = ({ path }: CpioEntry): boolean => path.startsWith(`${OWN_FOLDER}/modules/init`)
+  const modules = found
+    .filter(isEarly)
+    .flatMap((one) => (one.type === 'file' ? { ...one, name: basename(one.path) } : []))
+  const busybox = await readFile(join(system, 'tree/usr/bin/busybox'))
+  const helpers = []
+  for (const name of ['wrappers', 'memory', 'keepalive', 'serial'] as const) {
+    const content = await staticProgram(name, build)
+    helpers.push({ type: 'file', path: `${OWN_FOLDER}/${name}`, mode: 0o755, content } as const)
+  }
+  return [
+    ...guestEntries({ init: await staticProgram('init', build), program, modules }),
+    ...rootEntries().map((entry) => ({ ...entry, path: `root/${entry.path}` })),
+    { type: 'file', path: 'root/usr/bin/busybox', mode: 0o755, content: busybox },
+    folderEntry(OWN_FOLDER),
+    ...helpers,
+    ...found.filter((entry) => !isEarly(entry)),
+    ...(await readTree(join(SOURCES_FOLDER, 'compose'), OWN_FOLDER)),
+  ]
 }
 
 async function prepareDisks(system: string, build: BuildContext): Promise<string> {

@@ -83,19 +83,21 @@ async function readOsRelease(): Promise<string> {
 
 /**
  * Writes a compressed initramfs, unless it is cached.
+ * @param level - gzip's. A guest reads the file only once, so compressing three times faster is
+ * worth a tenth more size.
  * @returns its path
  */
 export async function packInitramfs(
   { architecture, cache }: BuildContext,
   kind: string,
   entries: readonly CpioEntry[],
+  level: number = constants.Z_BEST_SPEED,
 ): Promise<string> {
   const content = writeCpio(entries)
   // The name is a hash of the content, so any change gives a new directory.
   const name = nameOfContent(content)
   const folder = await cache.getOrBuild(`${kind}-image-${architecture}-${name}`, async (empty) => {
-    // A guest reads it only once, so compressing three times faster is worth a tenth more size.
-    const packed = await promisify(gzip)(content, { level: constants.Z_BEST_SPEED })
+    const packed = await promisify(gzip)(content, { level })
     await writeFile(join(empty, 'initrd.gz'), packed, { mode: 0o644 })
   })
   return join(folder, 'initrd.gz')

@@ -1,6 +1,7 @@
 import { chmod, copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { listTree } from '@mycelium/disk'
+import { moduleName } from '../core/boot-modules.ts'
 import { KERNEL_MODULES, kernelPackages } from '../core/debian.ts'
 import type { KernelModule } from '../core/guest.ts'
 import { brokenPackage, type BuildContext, unpackPackages } from './build-context.ts'
@@ -69,11 +70,6 @@ export async function keepKernel(
     await copyReadable(join(parentPath, name), join(folder, 'modules', name))
   }
   await writeFile(join(folder, 'kernel-package'), `${kernelPackage}\n`)
-}
-
-/** Returns a module's name. Its file may be compressed: `virtio.ko` or `virtio.ko.xz`. */
-function moduleName(path: string): string {
-  return basename(path).replace(/\.ko(\.\w+)?$/, '')
 }
 
 export async function copyReadable(from: string, to: string): Promise<void> {

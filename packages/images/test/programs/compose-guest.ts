@@ -51,11 +51,26 @@ async function firstBoot(): Promise<string | undefined> {
   console.log('ok: containers have a name server, and volumes on the scratch disk')
   const patient = 'trap "touch /srv/ended; exit" TERM; sleep 1d & wait'
   const container = await run(engine, patient)
+  const inherited = 'echo is $(cat /proc/self/personality /proc/self/timerslack_ns)'
+  assert.match(await output(engine, inherited), /is 0{8} 50000\n/)
+  assert.match(await outputOfExec(engine, container, inherited), /is 0{8} 50000\n/)
+  console.log('ok: containers and the commands in them have random addresses and exact timers')
+  const { Runtimes } = JSON.parse(await ask(engine, '/info')) as { Runtimes: { runc: object } }
+  assert.match(JSON.stringify(Runtimes.runc), /mountOptions/)
+  assert.match(await output(engine, inherited, { Runtime: 'runc' }), /is 0{8} 50000\n/)
+  console.log('ok: the engine knows the features of runc, and runs a container with it')
+  const collected = await firewallOf(engine)
+  assert.ok(
+    collected.includes('-P FORWARD DROP') && collected.includes('-A FORWARD -j DOCKER-USER'),
+  )
   // The engine may die before it responds.
   await run(engine, 'sleep 3; killall -9 dockerd containerd').catch(() => {})
   await guest.line(/dockerd ended with exit code 137/, PATIENCE_MS)
   assert.match(await askUntilAnswered(engine, `${container}/json`), /"Running":true/)
   console.log('ok: a killed engine comes back, and its containers run on')
+  // This engine has made its rules with the real iptables.
+  assert.deepEqual(await firewallOf(engine), collected)
+  console.log("ok: the rules that were collected at the boot are the engine's own")
   guest.pressPowerButton()
   await guest.line(/has shut down/, PATIENCE_MS)
   await guest.exited
@@ -125,16 +140,30 @@ async function askUntilAnswered(engine: Engine, path: string): Promise<string> {
 }
 
 /** Runs a script in a new container, and returns the container's API path. */
-async function run(engine: Engine, script: string): Promise<string> {
-  const HostConfig = { Binds: ['/usr:/usr', '/srv:/srv', 'volume:/volume'], PidMode: 'host' }
+async function run(engine: Engine, script: string, more: object = {}): Promise<string> {
+  const Binds = ['/usr:/usr', '/srv:/srv', 'volume:/volume']
+  const HostConfig = { Binds, PidMode: 'host', ...more }
   const wish = JSON.stringify({ Image: 'mycelium-tools', Cmd: ['sh', '-c', script], HostConfig })
   const { Id } = JSON.parse(await ask(engine, '/containers/create', wish)) as { Id: string }
   await ask(engine, `/containers/${Id}/start`, '')
   return `/containers/${Id}`
 }
 
-async function output(engine: Engine, script: string): Promise<string> {
-  return await ask(engine, `${await run(engine, script)}/logs?follow=1&stdout=1&stderr=1`)
+async function output(engine: Engine, script: string, more?: object): Promise<string> {
+  return await ask(engine, `${await run(engine, script, more)}/logs?follow=1&stdout=1&stderr=1`)
+}
+
+async function outputOfExec(engine: Engine, container: string, script: string): Promise<string> {
+  const wish = JSON.stringify({ Cmd: ['sh', '-c', script], AttachStdout: true })
+  const { Id } = JSON.parse(await ask(engine, `${container}/exec`, wish)) as { Id: string }
+  return await ask(engine, `/exec/${Id}/start`, '{}')
+}
+
+/** Returns the guest's rules, sorted, since a restart of the engine changes their order. */
+async function firewallOf(engine: Engine): Promise<string[]> {
+  const script = '/usr/sbin/iptables -S; /usr/sbin/iptables -t nat -S'
+  const said = await output(engine, script, { NetworkMode: 'host', CapAdd: ['NET_ADMIN'] })
+  return [...(said.match(/-[PNA] [A-Z].*/g) ?? [])].sort()
 }
 
 async function makeBlank(path: string): Promise<void> {
