@@ -6,14 +6,11 @@
  * - `BENCH_SECONDS`: the wait before each measurement, 300 by default. Sampling takes half that.
  * - `BENCH_RELEASE`: a built checkout of 1b4e6eed. Without it, the first run builds one.
  */
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import type * as Drills from '@mycelium/drills/testing'
 import { benchKinds, benchNumber } from '@mycelium/test-support/bench-settings'
 import { buildRelease } from '@mycelium/test-support/release-checkouts'
 import { root } from '@mycelium/test-support/system'
+import { formLanOf } from './lan/checkout-lan.ts'
 import { figure, interruption, rateOf } from './lan/kit.ts'
 import { processorMsOf } from './lan/process-use.ts'
 import type * as Load from './load/file-server.ts'
@@ -31,24 +28,13 @@ interface Pair {
   deployProjects(): Promise<void>
 }
 
-/** Forms a pair with the helpers of its own checkout, which fit its commands and responses. */
 async function formPair(
   ends: AsyncDisposableStack,
   checkout: string,
   signal: AbortSignal,
 ): Promise<Pair> {
-  const load = (path: string): Promise<unknown> => import(resolve(checkout, 'packages', path))
-  // The helpers start every daemon and command from `process.argv[1]`.
-  const useProgram = (): void => {
-    process.argv[1] = resolve(checkout, 'packages/node/dist/bin.js')
-  }
-  const { DrillLan } = (await load('drills/dist/testing.js')) as typeof Drills
+  const { lan, folder, load, useProgram } = await formLanOf(checkout, { ends, signal })
   const { FileServer } = (await load('node/bench/load/file-server.ts')) as typeof Load
-  const folder = mkdtempSync(join(tmpdir(), 'bench-idle-'))
-  ends.defer(() => rmSync(folder, { recursive: true, maxRetries: 10 }))
-  chmodSync(folder, 0o711) // QEMU runs as another user.
-  useProgram()
-  const lan = ends.use(await DrillLan.form({ folder, signal, note: console.error }, 3))
   return {
     usedMs: () =>
       lan.nodes.reduce((sum, { pid = 0 }) => sum + processorMsOf(pid), 0) / lan.nodes.length,
