@@ -45,33 +45,37 @@ exec /busybox switch_root /root /usr/bin/busybox sh /opt/start.sh
 const TIMEOUT_MS = 120 * 60_000
 
 export async function installDebian(): Promise<Debian> {
-  const installed = await cached('kvm-arm64', [PACKAGES, INIT, sourceOf(INSTALLER)], (directory) => {
-    console.log('# unpacking Debian trixie for arm64')
-    const base = join(directory, 'root')
-    const { disk, kernel, initrd } = filesIn(directory)
-    const find = (pattern: string): string => join(base, globSync(pattern, { cwd: base }).join())
-    mkdirSync(base)
-    runTool('unshare', ['--mount', 'sh', INSTALLER, base, PACKAGES, 'trixie', 'extract', 'arm64'])
-    mkdirSync(join(base, 'opt'), { recursive: true })
-    for (const name of ['passwd', 'group']) {
-      copyFileSync(find(`usr/share/base-passwd/${name}.master`), join(base, 'etc', name))
-    }
-    writeFileSync(join(base, 'etc/group'), 'kvm:x:990:\n', { flag: 'a' })
-    copyFileSync(find('boot/vmlinuz-*'), kernel)
-    runTool('/sbin/depmod', ['-b', base, basename(find('usr/lib/modules/*'))])
-    const file = (path: string, content: Uint8Array) =>
-      ({ type: 'file', path, mode: 0o755, content }) as const
-    const module = find('usr/lib/modules/*/kernel/drivers/block/virtio_blk.ko.xz')
-    // The kernel's own archive has /dev/console and /root.
-    const entries = [
-      file('init', Buffer.from(INIT)),
-      file('busybox', readFileSync(find('usr/bin/busybox'))),
-      file('virtio_blk.ko.xz', readFileSync(module)),
-    ]
-    writeFileSync(initrd, writeCpio(entries))
-    runTool('mkfs.ext4', ['-q', '-F', '-d', base, disk, '32G'])
-    rmSync(base, { recursive: true })
-  })
+  const installed = await cached(
+    'kvm-arm64',
+    [PACKAGES, INIT, sourceOf(INSTALLER)],
+    (directory) => {
+      console.log('# unpacking Debian trixie for arm64')
+      const base = join(directory, 'root')
+      const { disk, kernel, initrd } = filesIn(directory)
+      const find = (pattern: string): string => join(base, globSync(pattern, { cwd: base }).join())
+      mkdirSync(base)
+      runTool('unshare', ['--mount', 'sh', INSTALLER, base, PACKAGES, 'trixie', 'extract', 'arm64'])
+      mkdirSync(join(base, 'opt'), { recursive: true })
+      for (const name of ['passwd', 'group']) {
+        copyFileSync(find(`usr/share/base-passwd/${name}.master`), join(base, 'etc', name))
+      }
+      writeFileSync(join(base, 'etc/group'), 'kvm:x:990:\n', { flag: 'a' })
+      copyFileSync(find('boot/vmlinuz-*'), kernel)
+      runTool('/sbin/depmod', ['-b', base, basename(find('usr/lib/modules/*'))])
+      const file = (path: string, content: Uint8Array) =>
+        ({ type: 'file', path, mode: 0o755, content }) as const
+      const module = find('usr/lib/modules/*/kernel/drivers/block/virtio_blk.ko.xz')
+      // The kernel's own archive has /dev/console and /root.
+      const entries = [
+        file('init', Buffer.from(INIT)),
+        file('busybox', readFileSync(find('usr/bin/busybox'))),
+        file('virtio_blk.ko.xz', readFileSync(module)),
+      ]
+      writeFileSync(initrd, writeCpio(entries))
+      runTool('mkfs.ext4', ['-q', '-F', '-d', base, disk, '32G'])
+      rmSync(base, { recursive: true })
+    },
+  )
   return filesIn(installed)
 }
 
