@@ -47,7 +47,6 @@ export async function tryProject(): Promise<void> {
 async function tryGuest(lan: DrillLan): Promise<void> {
   const { runner } = await lan.waitProtected(SHOP)
   const { vm } = await runner.command('vm.show', { name: SHOP })
-  console.log(JSON.stringify(await runner.command('vm.show', { name: SHOP })))
   assert.equal(vm.accelerator, 'kvm')
   const run = (script: string): Promise<string> =>
     runner.type(['exec', SHOP, 'web', 'sh', '-ec', script])
