@@ -3,6 +3,8 @@ import { copyFile, mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { hostArchitecture } from '../architecture.ts'
 import { debianNames, kernelPackages, withLibraries } from '../core/debian.ts'
+import { GuestImageError } from '../errors.ts'
+import { exists } from '../guest/cache.ts'
 import { keptCommand } from '../guest/keep-programs.ts'
 import { keepKernel } from '../guest/kernel.ts'
 import {
@@ -143,6 +145,8 @@ async function install(tree: string, { names }: BuildContext): Promise<void> {
   ])
 }
 
+const DEPMOD = '/sbin/depmod'
+
 async function indexModules(tree: string, build: BuildContext): Promise<void> {
   const [version = ''] = await readdir(join(tree, 'usr/lib/modules'))
   const drivers = join(tree, 'usr/lib/modules', version, 'kernel/drivers')
@@ -151,9 +155,12 @@ async function indexModules(tree: string, build: BuildContext): Promise<void> {
   }
   await rm(join(drivers, 'net/ethernet'), { recursive: true, force: true })
   // Use the guest's own depmod if it can run here, since this machine may not have one.
-  const depmod =
-    build.architecture === hostArchitecture()
-      ? await keptCommand({ kept: tree, path: 'usr/sbin/depmod' }, build)
-      : ['/sbin/depmod']
+  const isForeign = build.architecture !== hostArchitecture()
+  if (isForeign && !(await exists(DEPMOD))) {
+    throw new GuestImageError({ reason: `${DEPMOD} is missing`, fix: 'sudo apt-get install kmod' })
+  }
+  const depmod = isForeign
+    ? [DEPMOD]
+    : await keptCommand({ kept: tree, path: 'usr/sbin/depmod' }, build)
   await runOrFail([...depmod, '-b', tree, version], build)
 }

@@ -87,7 +87,7 @@ const definition = z.object({
   hardware: guestHardware.exactOptional(),
   /** Set if its disk boots by its own loader. Its image's digest fixes the firmware's files. */
   firmware: z.enum(FIRMWARES).exactOptional(),
-  /** With Secure Boot: the firmware's files, which replace those of its image. */
+  /** The files of the firmware for Secure Boot, which replace those of the VM's image. */
   firmwareImage: extraImage.optional(),
   /** The ISO in its second CD drive. */
   cdromImage: extraImage.optional(),
