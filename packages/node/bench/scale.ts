@@ -1,7 +1,7 @@
 /**
  * Measures how fast a network forms, and what it costs as it grows. It needs root and x86-64.
  * `BENCH_KIND` selects one of the kinds. `BENCH_NODES` (100) sets the size of the kind `services`,
- * which needs about 120 MB of memory and 3 % of a CPU thread for each idle node.
+ * which needs about 135 MB of memory and 2 % of a CPU thread for each idle node.
  */
 import { useBundleAsProgram } from '@mycelium/test-support/own-program'
 import { interruption } from './lan/kit.ts'

@@ -1,7 +1,7 @@
 /**
- * Measures a network in which each node has registered ten services, beside one of a tenth of its
- * size: what it costs while idle, and how soon all nodes know that one has lost its power. Three
- * nodes vote, and the others are light nodes that host no VMs.
+ * Measures a network whose nodes have registered 1,000 services, beside one of a tenth of its size:
+ * what it costs while idle, and how soon all nodes know that one has lost its power. Three nodes
+ * vote, and the others are light nodes that host no VMs.
  */
 import { readFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -19,7 +19,7 @@ import {
   VOTERS,
 } from './network.ts'
 
-const SERVICES_PER_NODE = 10
+const SERVICES = 1_000
 const GROWTH = 10
 const NODES = { min: 10, max: 200 } as const
 /** The smaller network still needs a light node that can fail. */
@@ -41,6 +41,10 @@ const COSTS = [
   { name: 'resident memory', unit: 'MB', gauge: (node: DrillNode) => megabytesOf(node, 'VmRSS') },
 ] as const
 
+interface Populated extends Network {
+  readonly servicesPerNode: number
+}
+
 interface Row {
   readonly name: string
   readonly unit: string
@@ -49,8 +53,8 @@ interface Row {
 
 const command = clientOf(SERVICE_COMMANDS)
 
-const servicesOf = ({ name }: DrillNode): string[] =>
-  Array.from({ length: SERVICES_PER_NODE }, (_, index) => `service-${name}-${index}`)
+const servicesOf = ({ name }: DrillNode, { servicesPerNode }: Populated): string[] =>
+  Array.from({ length: servicesPerNode }, (_, index) => `service-${name}-${index}`)
 
 /** Returns the members that the end of a daemon's log calls away. */
 const awayFor = ({ logLines }: DrillNode): string[] =>
@@ -63,20 +67,20 @@ function printRows(rows: readonly Row[]): void {
   }
 }
 
-async function register(node: DrillNode, { signal }: Network): Promise<void> {
-  const registered = servicesOf(node).map((service, index) => {
+async function register(node: DrillNode, network: Populated): Promise<void> {
+  const registered = servicesOf(node, network).map((service, index) => {
     const endpoints = [`http://${node.address}:${8_000 + index}`]
     return command(
       'service.register',
       { service, endpoints },
-      { paths: { socket: node.socket }, signal },
+      { paths: { socket: node.socket }, signal: network.signal },
     )
   })
   await Promise.all(registered)
 }
 
 /** All light nodes join before the first starts, because even idle daemons slow the others down. */
-async function populate(network: Network, onStarted: () => void): Promise<void> {
+async function populate(network: Populated, onStarted: () => void): Promise<void> {
   const startedAt = performance.now()
   const note = (what: string): void =>
     console.error(`${what} after ${((performance.now() - startedAt) / 1_000).toFixed(0)} s`)
@@ -130,7 +134,7 @@ async function idleCosts({ nodes, signal }: Network): Promise<Row[]> {
 }
 
 /** Returns the seconds until every other daemon has logged that the victim is away. */
-async function unplug(network: Network, victim: DrillNode): Promise<number> {
+async function unplug(network: Populated, victim: DrillNode): Promise<number> {
   const others = network.nodes.filter((node) => node !== victim)
   const timesAway = (node: DrillNode): number =>
     awayFor(node).filter((id) => id === victim.id).length
@@ -142,12 +146,12 @@ async function unplug(network: Network, victim: DrillNode): Promise<number> {
     return Promise.resolve(unaware.length > 0 ? `${unaware.length} do not know` : undefined)
   }, 'the news of a failure')
   const seconds = (performance.now() - startedAt) / 1_000
-  const [service = ''] = servicesOf(victim)
+  const [service = ''] = servicesOf(victim, network)
   for (const at of others) await waitFound(network, { at, service, isHealthy: false })
   return seconds
 }
 
-async function measure(network: Network): Promise<Row[]> {
+async function measure(network: Populated): Promise<Row[]> {
   const { first, nodes, hasNamespaces, signal } = network
   if (!hasNamespaces) throw new Error('it needs network namespaces, and so root')
   const victim = nodes.at(-1) ?? first
@@ -160,7 +164,7 @@ async function measure(network: Network): Promise<Row[]> {
   const settleMs = nodes.length > MESH_NODES ? SETTLE_MS.partialMesh : SETTLE_MS.fullMesh
   const settled = delay(settleMs, undefined, { signal })
   const findAll = async (): Promise<void> => {
-    for (const service of nodes.flatMap(servicesOf)) {
+    for (const service of nodes.flatMap((node) => servicesOf(node, network))) {
       await waitFound(network, { at: first, service, isHealthy: true })
     }
   }
@@ -190,9 +194,11 @@ function checkSize(count: number): void {
 export async function measureServices(count: number, signal: AbortSignal): Promise<object[]> {
   checkSize(count)
   const few = Math.max(Math.round(count / GROWTH), SMALL_NODES_MIN)
+  const servicesPerNode = Math.ceil(SERVICES / count)
   const sizeOf = (nodes: number): string =>
-    `${nodes} nodes with ${(nodes * SERVICES_PER_NODE).toLocaleString('en')} services`
-  const rowsOf = (machines: number): Promise<Row[]> => inNetwork({ machines, signal }, measure)
+    `${nodes} nodes with ${(nodes * servicesPerNode).toLocaleString('en')} services`
+  const rowsOf = (machines: number): Promise<Row[]> =>
+    inNetwork({ machines, signal }, (network) => measure({ ...network, servicesPerNode }))
   const [large, small] = [await rowsOf(count), await rowsOf(few)]
   return large.map(({ name, unit, samples }, at) =>
     figure(`${name}, ${sizeOf(count)}`, unit, samples, sizeOf(few), small[at]?.samples ?? []),
