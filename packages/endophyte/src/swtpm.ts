@@ -95,9 +95,11 @@ export class Swtpm implements AsyncDisposable {
     throw new QemuStartError({ reason, output: this.complaints })
   }
 
-  /** The last of what swtpm has printed, as one line. It prints only errors. */
+  /** The last errors that swtpm has printed, as one line. */
   get complaints(): string {
-    return this.#output.trim().replaceAll('\n', '; ')
+    const lines = this.#output.trim().split('\n')
+    // swtpm formats its own file at each start. That file holds no state, so nothing is lost.
+    return lines.filter((line) => !line.endsWith('as new linear NVRAM store')).join('; ')
   }
 
   /** Kills swtpm, and resolves when it is gone. Idempotent. */

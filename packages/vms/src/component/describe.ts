@@ -263,7 +263,8 @@ function wantedBy(guest: VmDefinition): string {
     ? `${describePlatform({ accelerator, hardware })} with QEMU`
     : 'with QEMU'
   const processors = cpus > 1 ? `, ${cpus} processors` : ''
-  return `${machine}${processors} and ${memoryFor(guest, 'backup')} MiB free`
+  const tpm = guest.tpm ? ', swtpm' : ''
+  return `${machine}${tpm}${processors} and ${memoryFor(guest, 'backup')} MiB free`
 }
 
 /** Returns the remedy for a VM that should be running but runs nowhere. */

@@ -37,10 +37,14 @@ export const VMS_HISTORY: NonNullable<EventWords['history']> = {
     waitedMs: Number(waitedMs),
     message: `${vm} is on the network again after a boot, and starts its services.`,
   }),
-  'VM has recovered': ({ vm = '', self, fencing, ...fields }) => {
+  'VM has recovered': ({ vm = '', self, fencing, isUnfinished, ...fields }) => {
     const stepsMs = rebootPhasesIn(fields)
-    const message = `The reboot of ${vm} on ${self} took ${describeRebootPhases(stepsMs)}.`
-    return { type: 'vm.recovered', subject: vm, occurrence: `phases ${fencing}`, message, stepsMs }
+    const took = `took ${describeRebootPhases(stepsMs)}.`
+    const event = { type: 'vm.recovered', subject: vm, occurrence: `phases ${fencing}` }
+    if (isUnfinished !== 'true')
+      return { ...event, message: `The reboot of ${vm} on ${self} ${took}`, stepsMs }
+    const message = `${vm} has not answered since its reboot on ${self}. Its first phases ${took}`
+    return { ...event, message }
   },
   'all hosts of a VM have failed: it boots from its disk': ({ vm = '', isRestored }) => ({
     type: 'vm.lost',

@@ -49,6 +49,7 @@ export const VMS_WORDS: Words = {
     'gateways added to a VM',
     'VM answers again',
     'VM has recovered',
+    'VM has ended here',
   ],
   history: VMS_HISTORY,
   sentences: {

@@ -61,11 +61,12 @@ export class RebootTimeline {
 
   /** Returns when {@link phases} is final, unless more is reported before that. */
   get finalAt(): MonotonicMs {
-    const answeredAt = this.#ends.get('first answer')
-    if (answeredAt !== undefined) return answeredAt
-    const bootedAt = this.#isAsked ? undefined : this.#ends.get(this.#last)
-    if (bootedAt !== undefined) return bootedAt + ASKED_MS_MAX
-    return (this.#ends.get('QEMU') ?? Infinity) + BOOT_MS_MAX
+    return this.#finishedAt ?? (this.#ends.get('QEMU') ?? Infinity) + BOOT_MS_MAX
+  }
+
+  /** True while the last phase has not ended, so that the phases are less than the whole wait. */
+  get isUnfinished(): boolean {
+    return this.#finishedAt === undefined
   }
 
   /** Returns the whole milliseconds of each phase whose start and end are known, in their order. */
@@ -80,6 +81,12 @@ export class RebootTimeline {
       start = Math.max(start ?? end, end)
     }
     return phases
+  }
+
+  get #finishedAt(): MonotonicMs | undefined {
+    const bootedAt = this.#isAsked ? undefined : this.#ends.get(this.#last)
+    const unaskedAt = bootedAt === undefined ? undefined : bootedAt + ASKED_MS_MAX
+    return this.#ends.get('first answer') ?? unaskedAt
   }
 
   /** The containers may answer before the guest has checked all of them. */

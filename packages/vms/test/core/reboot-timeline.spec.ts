@@ -20,10 +20,10 @@ test("a project's phases add up to the time from the failure to its first answer
   timeline.printed('guest: disks are mounted', 6_000)
   timeline.printed('guest: engine has started', 8_000)
   timeline.printed('guest: project is up', 9_000)
-  expect(timeline.finalAt).toBe(5_010 + BOOT_MS_MAX)
+  expect([timeline.finalAt, timeline.isUnfinished]).toEqual([5_010 + BOOT_MS_MAX, true])
   timeline.ended('first answer', 9_100)
   const ofProject = { 'file systems': 500, engine: 2_000, containers: 1_000, 'first answer': 100 }
-  expect(timeline.finalAt).toBe(9_100)
+  expect([timeline.finalAt, timeline.isUnfinished]).toEqual([9_100, false])
   expect(Object.entries(timeline.phases)).toEqual(
     Object.entries({ ...UNTIL_NETWORK, ...ofProject }),
   )
@@ -62,4 +62,13 @@ test('the history has the phases as text and as numbers', () => {
     message: 'The reboot of shop on anna took 3.3 s: lease 3.1, volume 0.2.',
     stepsMs: { lease: 3_100, volume: 240 },
   })
+})
+
+test('a reboot that has not ended says so, and gives a report no phases to add up', () => {
+  const fields = { vm: 'shop', self: 'anna', fencing: '7', lease: '3100', isUnfinished: 'true' }
+  const event = VMS_HISTORY['VM has recovered']?.(fields)
+  expect(event).not.toHaveProperty('stepsMs')
+  expect(event?.message).toBe(
+    'shop has not answered since its reboot on anna. Its first phases took 3.1 s: lease 3.1.',
+  )
 })

@@ -83,7 +83,13 @@ const hostState = z.object({
   /** A stall that has just ended. Only one message has it. */
   stall: stall.optional(),
   /** The phases of a reboot after a failure, which has just ended. Only one message has it. */
-  reboot: z.object({ fencing: z.string(), phasesMs: z.record(z.string(), z.number()) }).optional(),
+  reboot: z
+    .object({
+      fencing: z.string(),
+      phasesMs: z.record(z.string(), z.number()),
+      isUnfinished: z.boolean().optional(),
+    })
+    .optional(),
   /** The daemons and host processes to which its connections keep failing. */
   failing: z
     .array(z.object({ node, port: z.int(), addresses: z.array(z.string()).readonly() }))

@@ -428,7 +428,9 @@ async function networkFor(
   }
   if (gateways.length === 0) {
     throw new NotReadyError('no reachable node is a gateway for VMs', {
-      fix: 'start one with mycelium up --gateway 10.77.0.1/24, or make the VM with --no-network',
+      fix:
+        'restart a node with mycelium up --gateway 10.77.0.1/24 (add --systemd if it runs as a ' +
+        'service), or make the VM with --no-network',
     })
   }
   const taken = vms.definitions.all

@@ -74,7 +74,8 @@ export class RebootWatch implements Disposable {
     this.#cancel()
     this.#cancel = this.#deps.clock.schedule(finalAt, () => {
       this.#isReportDue = false
-      this.#deps.reporter.rebooted({ fencing: this.#fencing, phasesMs: this.#timeline.phases })
+      const { phases: phasesMs, isUnfinished } = this.#timeline
+      this.#deps.reporter.rebooted({ fencing: this.#fencing, phasesMs, isUnfinished })
     })
   }
 }

@@ -422,8 +422,8 @@ export class LocalHosts implements AsyncDisposable {
     if (message.type !== 'state') return
     const { role, text, remedy, unfit, hasFailed, stall, reboot } = message.state
     if (stall) this.#deps.recordStall?.(`the host of ${vm}`, stall)
-    const { fencing, phasesMs } = reboot ?? {}
-    if (reboot) logger.log('info', 'VM has recovered', { vm, fencing, ...phasesMs })
+    const { phasesMs, ...ofReboot } = reboot ?? {}
+    if (reboot) logger.log('info', 'VM has recovered', { vm, ...ofReboot, ...phasesMs })
     logger.log('debug', 'VM', { vm, role, text })
     this.#deps.stateChanged(vm, message.state)
     const wanted = this.#wanted.get(vm)
@@ -439,6 +439,7 @@ export class LocalHosts implements AsyncDisposable {
       // A guest without replicated memory goes from standby to active by booting.
       const hasBooted = wanted.wasStandby === true && wanted.definition.survive !== undefined
       if (wanted.isActive) logger.log('info', 'VM runs here', { vm, hasBooted })
+      else if (role === 'ended') logger.log('info', 'VM has ended here', { vm, why: text })
     }
     const alert = alertOf(message.state, wanted?.definition.backups ?? 0)
     if (wanted && alert !== wanted.alert) {
