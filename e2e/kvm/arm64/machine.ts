@@ -41,6 +41,13 @@ set -e
 exec /busybox switch_root /root /usr/bin/busybox sh /opt/start.sh
 `
 
+/**
+ * QEMU's counter ticks at most once per nanosecond, and so once per instruction, whatever frequency
+ * the CPU reports (`gt_cntfrq_period_ns` in its target/arm/cpu.c). With this one, the machine runs
+ * four billion instructions in each of its seconds, so that periodic work takes less of a run.
+ */
+const CPU = 'cortex-a76,cntfrq=4000000000'
+
 /** The bound on a run, only so that a hang ends. */
 const TIMEOUT_MS = 120 * 60_000
 
@@ -113,7 +120,7 @@ export function boot(
     ...(hasProject ? ['HAS_PROJECT=1'] : []),
   ]
   return emulate({ ...files, emulator: EMULATOR, kernelArguments, timeoutMs: TIMEOUT_MS }, [
-    ...['-M', 'virt,virtualization=on,gic-version=2', '-cpu', 'cortex-a76', '-m', '6144'],
+    ...['-M', 'virt,virtualization=on,gic-version=2', '-cpu', CPU, '-m', '6144'],
     ...['-serial', 'stdio'],
   ])
 }
