@@ -26,7 +26,9 @@ const layers = [
   // The program.
   ['node'],
 ]
-const folders = (names) => `^packages/(?:${names.join('|')})/`
+/** Matches the directory that contains a package. */
+const TOP = '^(?:packages|components)'
+const folders = (names) => `${TOP}/(?:${names.join('|')})/`
 const rule = (name, comment, from, to) => ({ name, severity: 'error', comment, from, to })
 
 const notUpward = layers
@@ -43,8 +45,8 @@ const notSideways = layers.map((names, index) =>
   rule(
     `layer-${index}-not-sideways`,
     'Packages of one layer do not import each other.',
-    { path: `^packages/(${names.join('|')})/(?!test/)` },
-    { path: folders(names), pathNot: '^packages/$1/' },
+    { path: `${TOP}/(${names.join('|')})/(?!test/)` },
+    { path: folders(names), pathNot: `${TOP}/$1/` },
   ),
 )
 
@@ -62,53 +64,53 @@ export default {
     rule(
       'no-package-without-layer',
       'Add the package to `layers`.',
-      { path: '^packages/', pathNot: folders(layers.flat()) },
+      { path: `${TOP}/`, pathNot: folders(layers.flat()) },
       {},
     ),
     rule(
       'core-is-pure',
       'src/core/ may import only core, constants, errors, the wire format and the interface package.',
-      { path: '^packages/([^/]+)/src/core/' },
+      { path: `${TOP}/([^/]+)/src/core/` },
       {
         pathNot: [
-          '^packages/$1/src/(?:core/|(?:constants|errors|wire)[.]ts$)',
+          `${TOP}/$1/src/(?:core/|(?:constants|errors|wire)[.]ts$)`,
           '^packages/interface/src/(?:index|arguments|errors|ipv4|tar)[.]ts$',
-          '^packages/[^/]+/src/core[.]ts$', // another package's cores
+          `${TOP}/[^/]+/src/core[.]ts$`, // another package's cores
         ],
       },
     ),
     rule(
       'wire-is-pure',
       'A wire format serves cores: no I/O.',
-      { path: '^packages/([^/]+)/src/(?:wire|constants|errors)[.]ts$' },
+      { path: `${TOP}/([^/]+)/src/(?:wire|constants|errors)[.]ts$` },
       { dependencyTypes: ['core'] },
     ),
     rule(
       'simulator-only-in-tests',
       'The simulator is for tests and simulations; drills use its checker of histories, and its seeds.',
       {
-        path: '^packages/(?!simulator/)[^/]+/(?:src|bench|examples)/',
+        path: `${TOP}/(?!simulator/)[^/]+/(?:src|bench|examples)/`,
         pathNot:
-          '^packages/drills/src/drill/(?:linearizable|volume|health/disk-scenario|maintenance/drill|week/(?:drill|sickness))[.]ts$',
+          '^components/drills/src/drill/(?:linearizable|volume|health/disk-scenario|maintenance/drill|week/(?:drill|sickness))[.]ts$',
       },
       { path: '^packages/simulator/' },
     ),
     rule(
       'no-deep-import',
       'Import another package by its name, never its files.',
-      { path: '^packages/([^/]+)/' },
+      { path: `${TOP}/([^/]+)/` },
       {
-        path: '^packages/[^/]+/(?:src|dist|test)/',
+        path: `${TOP}/[^/]+/(?:src|dist|test)/`,
         pathNot: [
-          '^packages/$1/',
-          '^packages/[^/]+/src/(?:index|cli|core|disposal|events|testing)[.]ts$',
+          `${TOP}/$1/`,
+          `${TOP}/[^/]+/src/(?:index|cli|core|disposal|events|testing)[.]ts$`,
           '^packages/interface/src/(?:arguments|cpu-group|errors|ipv4|mirror|net|serial|streams|system|tar)[.]ts$',
           '^packages/identity/src/x509[.]ts$',
           '^packages/storage/src/engine[.]ts$',
-          '^packages/setup/src/firewall[.]ts$',
-          '^packages/management/src/(?:health|releases)[.]ts$',
+          '^components/setup/src/firewall[.]ts$',
+          '^components/management/src/(?:health|releases)[.]ts$',
           '^packages/component/src/(?:conversation|diagnostics|host|peers|records|signed|ssh-key|yaml)[.]ts$',
-          '^packages/[^/]+/src/component/index[.]ts$',
+          `${TOP}/[^/]+/src/component/index[.]ts$`,
         ],
       },
     ),
@@ -116,9 +118,9 @@ export default {
       'library-without-node',
       'A library works without its optional peers: only src/component/ knows of a node.',
       {
-        path: '^packages/(?!(?:access|component|vms|drills|events|lan|management|membership|names|node|page|setup|ssh)/)[^/]+/src/(?!component/)',
+        path: '^packages/(?!(?:component|node)/)[^/]+/src/(?!component/)',
       },
-      { path: ['^packages/component/', '^packages/[^/]+/src/component/'] },
+      { path: ['^packages/component/', `${TOP}/[^/]+/src/component/`] },
     ),
     rule(
       'node-names-no-subsystem',
@@ -128,12 +130,12 @@ export default {
         path: '^packages/node/src/(?!(?:components|daemon/clock|daemon/trial/after-try|trim-malloc)[.]ts$)',
       },
       {
-        path: '^packages/',
+        path: `${TOP}/`,
         pathNot: [
           folders(['node', 'component', 'interface', 'disk', 'identity', 'fabric']),
           // These run before the components do.
           folders(['membership', 'setup']),
-          '^packages/management/src/(?:health|releases)[.]ts$',
+          '^components/management/src/(?:health|releases)[.]ts$',
         ],
       },
     ),
@@ -146,44 +148,44 @@ export default {
     rule(
       'page-and-ssh-without-vms',
       "They take the network's address from @mycelium/lan.",
-      { path: folders(['page', 'ssh']), pathNot: '^packages/page/web/' },
+      { path: folders(['page', 'ssh']), pathNot: '^components/page/web/' },
       { path: folders(['vms']) },
     ),
     rule(
       'browser-takes-only-types-of-vms',
       'The code for the browser knows VMs by the types of their commands.',
-      { path: '^packages/page/web/' },
+      { path: '^components/page/web/' },
       { path: folders(['vms']), dependencyTypesNot: ['type-only'] },
     ),
     rule(
       'only-node-hosts',
       'Only the node runs components. Their tests use @mycelium/component/testing.',
       // The node opens the audit log with this file, and the log of refusals belongs to it.
-      { path: '^packages/(?!(?:component|node)/|membership/src/node-parts[.]ts$)' },
+      { path: `${TOP}/(?!(?:component|node)/|membership/src/node-parts[.]ts$)` },
       { path: '^packages/component/src/host[.]ts$' },
     ),
     rule(
       'no-relative-import-of-a-package',
       'Import another package by its name.',
-      { path: '^packages/([^/]+)/' },
-      { path: '^packages/', pathNot: '^packages/$1/', dependencyTypes: ['local'] },
+      { path: `${TOP}/([^/]+)/` },
+      { path: `${TOP}/`, pathNot: `${TOP}/$1/`, dependencyTypes: ['local'] },
     ),
     rule(
       'package-not-to-scripts',
       'Code that tests and benchmarks share belongs in test-support/.',
-      { path: '^packages/' },
+      { path: `${TOP}/` },
       { path: '^(?:e2e|scripts)/' },
     ),
     rule(
       'src-not-to-test',
       'Sources do not know their tests.',
-      { path: '^packages/[^/]+/src/' },
-      { path: '^packages/[^/]+/(?:test|bench|sim|examples)/' },
+      { path: `${TOP}/[^/]+/src/` },
+      { path: `${TOP}/[^/]+/(?:test|bench|sim|examples)/` },
     ),
     rule(
       'no-dev-deps-in-src',
       'What src/ imports is a dependency, except for ssh2, which is bundled.',
-      { path: '^packages/(?!node/)[^/]+/src/' },
+      { path: `${TOP}/(?!node/)[^/]+/src/` },
       {
         pathNot: '/node_modules/ssh2/',
         dependencyTypes: ['npm-dev'],
@@ -206,8 +208,8 @@ export default {
     rule(
       'not-to-own-index',
       'index.ts hands on: import from the file that declares it.',
-      { path: '^packages/([^/]+)/src/' },
-      { path: '^packages/$1/src/index[.]ts$' },
+      { path: `${TOP}/([^/]+)/src/` },
+      { path: `${TOP}/$1/src/index[.]ts$` },
     ),
   ],
   options: {

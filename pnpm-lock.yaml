@@ -47,7 +47,7 @@ importers:
         version: link:../packages/csi
       '@mycelium/drills':
         specifier: workspace:^
-        version: link:../packages/drills
+        version: link:../components/drills
       '@mycelium/endophyte':
         specifier: workspace:^
         version: link:../packages/endophyte
@@ -74,7 +74,7 @@ importers:
         version: link:../packages/kubernetes
       '@mycelium/names':
         specifier: workspace:^
-        version: link:../packages/names
+        version: link:../components/names
       '@mycelium/processes':
         specifier: workspace:^
         version: link:../packages/processes
@@ -95,13 +95,13 @@ importers:
         version: link:../test-support
       '@mycelium/vms':
         specifier: workspace:^
-        version: link:../packages/vms
+        version: link:../components/vms
       '@mycelium/volume':
         specifier: workspace:^
         version: link:../packages/volume
       '@mycelium/vpn':
         specifier: workspace:^
-        version: link:../packages/vpn
+        version: link:../components/vpn
       '@types/ssh2':
         specifier: ^1.15.6
         version: 1.15.6
@@ -173,17 +173,17 @@ importers:
         specifier: 26.15.1
         version: 26.15.1
 
-  packages/access:
+  components/access:
     dependencies:
       '@mycelium/component':
         specifier: workspace:^
-        version: link:../component
+        version: link:../../packages/component
       '@mycelium/identity':
         specifier: workspace:^
-        version: link:../identity
+        version: link:../../packages/identity
       '@mycelium/interface':
         specifier: workspace:^
-        version: link:../interface
+        version: link:../../packages/interface
       commander:
         specifier: ^15.1.0
         version: 15.1.0
@@ -193,7 +193,7 @@ importers:
     devDependencies:
       '@mycelium/simulator':
         specifier: workspace:^
-        version: link:../simulator
+        version: link:../../packages/simulator
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
@@ -236,7 +236,7 @@ importers:
         version: link:../../test-support
       '@mycelium/vms':
         specifier: workspace:^
-        version: link:../vms
+        version: link:../../components/vms
       '@mycelium/volume':
         specifier: workspace:^
         version: link:../volume
@@ -267,7 +267,7 @@ importers:
     devDependencies:
       '@mycelium/access':
         specifier: workspace:^
-        version: link:../access
+        version: link:../../components/access
       '@mycelium/backup':
         specifier: workspace:^
         version: link:../backup
@@ -285,7 +285,7 @@ importers:
         version: link:../../test-support
       '@mycelium/vms':
         specifier: workspace:^
-        version: link:../vms
+        version: link:../../components/vms
       commander:
         specifier: 15.1.0
         version: 15.1.0
@@ -397,7 +397,7 @@ importers:
     devDependencies:
       '@mycelium/access':
         specifier: workspace:^
-        version: link:../access
+        version: link:../../components/access
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
@@ -406,7 +406,7 @@ importers:
         version: link:../identity
       '@mycelium/names':
         specifier: workspace:^
-        version: link:../names
+        version: link:../../components/names
       '@mycelium/processes':
         specifier: workspace:^
         version: link:../processes
@@ -424,7 +424,7 @@ importers:
         version: link:../../test-support
       '@mycelium/vms':
         specifier: workspace:^
-        version: link:../vms
+        version: link:../../components/vms
       commander:
         specifier: 15.1.0
         version: 15.1.0
@@ -516,68 +516,68 @@ importers:
         specifier: workspace:^
         version: link:../../test-support
 
-  packages/drills:
+  components/drills:
     dependencies:
       '@mycelium/backup':
         specifier: workspace:^
-        version: link:../backup
+        version: link:../../packages/backup
       '@mycelium/ceph':
         specifier: workspace:^
-        version: link:../ceph
+        version: link:../../packages/ceph
       '@mycelium/component':
         specifier: workspace:^
-        version: link:../component
+        version: link:../../packages/component
       '@mycelium/compose':
         specifier: workspace:^
-        version: link:../compose
+        version: link:../../packages/compose
       '@mycelium/endophyte':
         specifier: workspace:^
-        version: link:../endophyte
+        version: link:../../packages/endophyte
       '@mycelium/endpoints':
         specifier: workspace:^
-        version: link:../endpoints
+        version: link:../../packages/endpoints
       '@mycelium/events':
         specifier: workspace:^
         version: link:../events
       '@mycelium/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../packages/fabric
       '@mycelium/gateway':
         specifier: workspace:^
-        version: link:../gateway
+        version: link:../../packages/gateway
       '@mycelium/identity':
         specifier: workspace:^
-        version: link:../identity
+        version: link:../../packages/identity
       '@mycelium/images':
         specifier: workspace:^
-        version: link:../images
+        version: link:../../packages/images
       '@mycelium/interface':
         specifier: workspace:^
-        version: link:../interface
+        version: link:../../packages/interface
       '@mycelium/lease':
         specifier: workspace:^
-        version: link:../lease
+        version: link:../../packages/lease
       '@mycelium/management':
         specifier: workspace:^
         version: link:../management
       '@mycelium/processes':
         specifier: workspace:^
-        version: link:../processes
+        version: link:../../packages/processes
       '@mycelium/ram':
         specifier: workspace:^
-        version: link:../ram
+        version: link:../../packages/ram
       '@mycelium/rhizomorph':
         specifier: workspace:^
-        version: link:../rhizomorph
+        version: link:../../packages/rhizomorph
       '@mycelium/simulator':
         specifier: workspace:^
-        version: link:../simulator
+        version: link:../../packages/simulator
       '@mycelium/spores':
         specifier: workspace:^
-        version: link:../spores
+        version: link:../../packages/spores
       '@mycelium/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../packages/storage
       '@mycelium/vms':
         specifier: workspace:^
         version: link:../vms
@@ -706,23 +706,23 @@ importers:
         specifier: 4.7.4
         version: 4.7.4
 
-  packages/events:
+  components/events:
     dependencies:
       '@mycelium/component':
         specifier: workspace:^
-        version: link:../component
+        version: link:../../packages/component
       '@mycelium/disk':
         specifier: workspace:^
-        version: link:../disk
+        version: link:../../packages/disk
       '@mycelium/interface':
         specifier: workspace:^
-        version: link:../interface
+        version: link:../../packages/interface
       '@mycelium/management':
         specifier: workspace:^
         version: link:../management
       '@mycelium/spores':
         specifier: workspace:^
-        version: link:../spores
+        version: link:../../packages/spores
       commander:
         specifier: ^15.1.0
         version: 15.1.0
@@ -735,7 +735,7 @@ importers:
     devDependencies:
       '@mycelium/simulator':
         specifier: workspace:^
-        version: link:../simulator
+        version: link:../../packages/simulator
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
@@ -842,26 +842,26 @@ importers:
         specifier: 8.8.1
         version: 8.8.1
 
-  packages/https:
+  components/https:
     dependencies:
       '@mycelium/access':
         specifier: workspace:^
         version: link:../access
       '@mycelium/component':
         specifier: workspace:^
-        version: link:../component
+        version: link:../../packages/component
       '@mycelium/compose':
         specifier: workspace:^
-        version: link:../compose
+        version: link:../../packages/compose
       '@mycelium/identity':
         specifier: workspace:^
-        version: link:../identity
+        version: link:../../packages/identity
       '@mycelium/images':
         specifier: workspace:^
-        version: link:../images
+        version: link:../../packages/images
       '@mycelium/interface':
         specifier: workspace:^
-        version: link:../interface
+        version: link:../../packages/interface
       '@mycelium/vms':
         specifier: workspace:^
         version: link:../vms
@@ -874,7 +874,7 @@ importers:
     devDependencies:
       '@mycelium/simulator':
         specifier: workspace:^
-        version: link:../simulator
+        version: link:../../packages/simulator
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
@@ -979,7 +979,7 @@ importers:
         version: link:../lease
       '@mycelium/names':
         specifier: workspace:^
-        version: link:../names
+        version: link:../../components/names
       '@mycelium/spores':
         specifier: workspace:^
         version: link:../spores
@@ -991,7 +991,7 @@ importers:
         version: link:../../test-support
       '@mycelium/vms':
         specifier: workspace:^
-        version: link:../vms
+        version: link:../../components/vms
       commander:
         specifier: 15.1.0
         version: 15.1.0
@@ -999,29 +999,29 @@ importers:
         specifier: 4.7.4
         version: 4.7.4
 
-  packages/lan:
+  components/lan:
     dependencies:
       '@mycelium/component':
         specifier: workspace:^
-        version: link:../component
+        version: link:../../packages/component
       '@mycelium/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../packages/fabric
       '@mycelium/gateway':
         specifier: workspace:^
-        version: link:../gateway
+        version: link:../../packages/gateway
       '@mycelium/identity':
         specifier: workspace:^
-        version: link:../identity
+        version: link:../../packages/identity
       '@mycelium/interface':
         specifier: workspace:^
-        version: link:../interface
+        version: link:../../packages/interface
       '@mycelium/rhizomorph':
         specifier: workspace:^
-        version: link:../rhizomorph
+        version: link:../../packages/rhizomorph
       '@mycelium/spores':
         specifier: workspace:^
-        version: link:../spores
+        version: link:../../packages/spores
       commander:
         specifier: ^15.1.0
         version: 15.1.0
@@ -1031,16 +1031,16 @@ importers:
     devDependencies:
       '@mycelium/cni':
         specifier: workspace:^
-        version: link:../cni
+        version: link:../../packages/cni
       '@mycelium/images':
         specifier: workspace:^
-        version: link:../images
+        version: link:../../packages/images
       '@mycelium/lease':
         specifier: workspace:^
-        version: link:../lease
+        version: link:../../packages/lease
       '@mycelium/simulator':
         specifier: workspace:^
-        version: link:../simulator
+        version: link:../../packages/simulator
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
@@ -1067,26 +1067,26 @@ importers:
         specifier: 5.0.1
         version: 5.0.1
 
-  packages/management:
+  components/management:
     dependencies:
       '@mycelium/component':
         specifier: workspace:^
-        version: link:../component
+        version: link:../../packages/component
       '@mycelium/disk':
         specifier: workspace:^
-        version: link:../disk
+        version: link:../../packages/disk
       '@mycelium/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../packages/fabric
       '@mycelium/identity':
         specifier: workspace:^
-        version: link:../identity
+        version: link:../../packages/identity
       '@mycelium/interface':
         specifier: workspace:^
-        version: link:../interface
+        version: link:../../packages/interface
       '@mycelium/spores':
         specifier: workspace:^
-        version: link:../spores
+        version: link:../../packages/spores
       commander:
         specifier: ^15.1.0
         version: 15.1.0
@@ -1096,12 +1096,12 @@ importers:
     devDependencies:
       '@mycelium/simulator':
         specifier: workspace:^
-        version: link:../simulator
+        version: link:../../packages/simulator
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
 
-  packages/membership:
+  components/membership:
     dependencies:
       '@libp2p/crypto':
         specifier: ^5.2.2
@@ -1111,19 +1111,19 @@ importers:
         version: 13.0.3
       '@mycelium/component':
         specifier: workspace:^
-        version: link:../component
+        version: link:../../packages/component
       '@mycelium/disk':
         specifier: workspace:^
-        version: link:../disk
+        version: link:../../packages/disk
       '@mycelium/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../packages/fabric
       '@mycelium/identity':
         specifier: workspace:^
-        version: link:../identity
+        version: link:../../packages/identity
       '@mycelium/interface':
         specifier: workspace:^
-        version: link:../interface
+        version: link:../../packages/interface
       '@mycelium/management':
         specifier: workspace:^
         version: link:../management
@@ -1134,17 +1134,17 @@ importers:
         specifier: ^15.1.0
         version: 15.1.0
 
-  packages/names:
+  components/names:
     dependencies:
       '@mycelium/component':
         specifier: workspace:^
-        version: link:../component
+        version: link:../../packages/component
       '@mycelium/interface':
         specifier: workspace:^
-        version: link:../interface
+        version: link:../../packages/interface
       '@mycelium/tasks':
         specifier: workspace:^
-        version: link:../tasks
+        version: link:../../packages/tasks
       '@mycelium/vms':
         specifier: workspace:^
         version: link:../vms
@@ -1181,7 +1181,7 @@ importers:
         version: 3.1.20
       '@mycelium/access':
         specifier: workspace:^
-        version: link:../access
+        version: link:../../components/access
       '@mycelium/backup':
         specifier: workspace:^
         version: link:../backup
@@ -1211,7 +1211,7 @@ importers:
         version: link:../disk
       '@mycelium/drills':
         specifier: workspace:^
-        version: link:../drills
+        version: link:../../components/drills
       '@mycelium/endophyte':
         specifier: workspace:^
         version: link:../endophyte
@@ -1223,7 +1223,7 @@ importers:
         version: link:../etcd
       '@mycelium/events':
         specifier: workspace:^
-        version: link:../events
+        version: link:../../components/events
       '@mycelium/fabric':
         specifier: workspace:^
         version: link:../fabric
@@ -1232,7 +1232,7 @@ importers:
         version: link:../grpc
       '@mycelium/https':
         specifier: workspace:^
-        version: link:../https
+        version: link:../../components/https
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity
@@ -1247,16 +1247,16 @@ importers:
         version: link:../kubernetes
       '@mycelium/management':
         specifier: workspace:^
-        version: link:../management
+        version: link:../../components/management
       '@mycelium/membership':
         specifier: workspace:^
-        version: link:../membership
+        version: link:../../components/membership
       '@mycelium/names':
         specifier: workspace:^
-        version: link:../names
+        version: link:../../components/names
       '@mycelium/page':
         specifier: workspace:^
-        version: link:../page
+        version: link:../../components/page
       '@mycelium/processes':
         specifier: workspace:^
         version: link:../processes
@@ -1268,7 +1268,7 @@ importers:
         version: link:../rhizomorph
       '@mycelium/setup':
         specifier: workspace:^
-        version: link:../setup
+        version: link:../../components/setup
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
@@ -1277,7 +1277,7 @@ importers:
         version: link:../spores
       '@mycelium/ssh':
         specifier: workspace:^
-        version: link:../ssh
+        version: link:../../components/ssh
       '@mycelium/storage':
         specifier: workspace:^
         version: link:../storage
@@ -1289,13 +1289,13 @@ importers:
         version: link:../../test-support
       '@mycelium/traces':
         specifier: workspace:^
-        version: link:../traces
+        version: link:../../components/traces
       '@mycelium/vms':
         specifier: workspace:^
-        version: link:../vms
+        version: link:../../components/vms
       '@mycelium/vpn':
         specifier: workspace:^
-        version: link:../vpn
+        version: link:../../components/vpn
       commander:
         specifier: 15.1.0
         version: 15.1.0
@@ -1315,17 +1315,17 @@ importers:
         specifier: 4.7.4
         version: 4.7.4
 
-  packages/page:
+  components/page:
     dependencies:
       '@mycelium/access':
         specifier: workspace:^
         version: link:../access
       '@mycelium/component':
         specifier: workspace:^
-        version: link:../component
+        version: link:../../packages/component
       '@mycelium/interface':
         specifier: workspace:^
-        version: link:../interface
+        version: link:../../packages/interface
       '@mycelium/lan':
         specifier: workspace:^
         version: link:../lan
@@ -1335,10 +1335,10 @@ importers:
     devDependencies:
       '@mycelium/backup':
         specifier: workspace:^
-        version: link:../backup
+        version: link:../../packages/backup
       '@mycelium/compose':
         specifier: workspace:^
-        version: link:../compose
+        version: link:../../packages/compose
       '@mycelium/events':
         specifier: workspace:^
         version: link:../events
@@ -1347,13 +1347,13 @@ importers:
         version: link:../management
       '@mycelium/rhizomorph':
         specifier: workspace:^
-        version: link:../rhizomorph
+        version: link:../../packages/rhizomorph
       '@mycelium/simulator':
         specifier: workspace:^
-        version: link:../simulator
+        version: link:../../packages/simulator
       '@mycelium/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../packages/storage
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
@@ -1513,14 +1513,14 @@ importers:
         specifier: 4.7.4
         version: 4.7.4
 
-  packages/setup:
+  components/setup:
     dependencies:
       '@mycelium/component':
         specifier: workspace:^
-        version: link:../component
+        version: link:../../packages/component
       '@mycelium/interface':
         specifier: workspace:^
-        version: link:../interface
+        version: link:../../packages/interface
       commander:
         specifier: ^15.1.0
         version: 15.1.0
@@ -1598,17 +1598,17 @@ importers:
         specifier: 4.7.4
         version: 4.7.4
 
-  packages/ssh:
+  components/ssh:
     dependencies:
       '@mycelium/access':
         specifier: workspace:^
         version: link:../access
       '@mycelium/component':
         specifier: workspace:^
-        version: link:../component
+        version: link:../../packages/component
       '@mycelium/interface':
         specifier: workspace:^
-        version: link:../interface
+        version: link:../../packages/interface
       '@mycelium/lan':
         specifier: workspace:^
         version: link:../lan
@@ -1697,11 +1697,11 @@ importers:
         specifier: 4.7.4
         version: 4.7.4
 
-  packages/traces:
+  components/traces:
     dependencies:
       '@mycelium/component':
         specifier: workspace:^
-        version: link:../component
+        version: link:../../packages/component
       '@opentelemetry/api':
         specifier: ^1.10.0
         version: 1.10.0
@@ -1721,47 +1721,47 @@ importers:
         specifier: ^4.7.4
         version: 4.7.4
 
-  packages/vms:
+  components/vms:
     dependencies:
       '@mycelium/component':
         specifier: workspace:^
-        version: link:../component
+        version: link:../../packages/component
       '@mycelium/disk':
         specifier: workspace:^
-        version: link:../disk
+        version: link:../../packages/disk
       '@mycelium/endophyte':
         specifier: workspace:^
-        version: link:../endophyte
+        version: link:../../packages/endophyte
       '@mycelium/fabric':
         specifier: workspace:^
-        version: link:../fabric
+        version: link:../../packages/fabric
       '@mycelium/gateway':
         specifier: workspace:^
-        version: link:../gateway
+        version: link:../../packages/gateway
       '@mycelium/identity':
         specifier: workspace:^
-        version: link:../identity
+        version: link:../../packages/identity
       '@mycelium/images':
         specifier: workspace:^
-        version: link:../images
+        version: link:../../packages/images
       '@mycelium/interface':
         specifier: workspace:^
-        version: link:../interface
+        version: link:../../packages/interface
       '@mycelium/lan':
         specifier: workspace:^
         version: link:../lan
       '@mycelium/ram':
         specifier: workspace:^
-        version: link:../ram
+        version: link:../../packages/ram
       '@mycelium/rhizomorph':
         specifier: workspace:^
-        version: link:../rhizomorph
+        version: link:../../packages/rhizomorph
       '@mycelium/spores':
         specifier: workspace:^
-        version: link:../spores
+        version: link:../../packages/spores
       '@mycelium/storage':
         specifier: workspace:^
-        version: link:../storage
+        version: link:../../packages/storage
       commander:
         specifier: ^15.1.0
         version: 15.1.0
@@ -1771,10 +1771,10 @@ importers:
     devDependencies:
       '@mycelium/lease':
         specifier: workspace:^
-        version: link:../lease
+        version: link:../../packages/lease
       '@mycelium/simulator':
         specifier: workspace:^
-        version: link:../simulator
+        version: link:../../packages/simulator
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support
@@ -1798,23 +1798,23 @@ importers:
         specifier: 5.0.1
         version: 5.0.1
 
-  packages/vpn:
+  components/vpn:
     dependencies:
       '@mycelium/access':
         specifier: workspace:^
         version: link:../access
       '@mycelium/component':
         specifier: workspace:^
-        version: link:../component
+        version: link:../../packages/component
       '@mycelium/gateway':
         specifier: workspace:^
-        version: link:../gateway
+        version: link:../../packages/gateway
       '@mycelium/images':
         specifier: workspace:^
-        version: link:../images
+        version: link:../../packages/images
       '@mycelium/interface':
         specifier: workspace:^
-        version: link:../interface
+        version: link:../../packages/interface
       '@mycelium/names':
         specifier: workspace:^
         version: link:../names
@@ -1833,7 +1833,7 @@ importers:
     devDependencies:
       '@mycelium/simulator':
         specifier: workspace:^
-        version: link:../simulator
+        version: link:../../packages/simulator
       '@mycelium/test-support':
         specifier: workspace:^
         version: link:../../test-support

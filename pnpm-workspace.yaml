@@ -1,4 +1,4 @@
-packages: ['packages/*', e2e, examples, native, scripts, test-support]
+packages: ['packages/*', 'components/*', e2e, examples, native, scripts, test-support]
 # The root has no dependencies, because npm would install them all for an installation from git.
 # The tools are declared in other manifests, and hoisted so that the root can use them.
 publicHoistPattern:

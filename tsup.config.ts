@@ -1,65 +1,20 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { defineConfig, type Options } from 'tsup'
 import { VERSION_CHECK, withLateBuiltins } from './scripts/build/node-version.ts'
 import { embedThread, THREAD_ENTRY_PATH } from './scripts/build/program-thread.ts'
+import { PACKAGE_NAMES, packagePath } from './test-support/package-paths.ts'
 
 /** The libraries. Each is bundled from its own sources, and imports of packages stay external. */
-const libraries = [
-  'interface',
-  'disk',
-  'grpc',
-  'simulator',
-  'identity',
-  'raft',
-  'lease',
-  'images',
-  'places',
-  'volume',
-  'backup',
-  'fabric',
-  'component',
-  'rhizomorph',
-  'consensus',
-  'ram',
-  'spores',
-  'tasks',
-  'processes',
-  'endpoints',
-  'gateway',
-  'cni',
-  'csi',
-  'nbd',
-  'storage',
-  'ceph',
-  'etcd',
-  'endophyte',
-  'lan',
-  'vms',
-  'names',
-  'compose',
-  'access',
-  'kubernetes',
-  'management',
-  'setup',
-  'membership',
-  'drills',
-  'events',
-  'traces',
-  'https',
-  'page',
-  'vpn',
-  'ssh',
-  'bridge',
-].filter((name) => existsSync(`packages/${name}/src/index.ts`))
+const libraries = PACKAGE_NAMES.filter((name) => name !== 'node')
 
 /** Returns the source files of a package's entry points. */
 function entries(name: string): string[] {
-  const { exports } = JSON.parse(readFileSync(`packages/${name}/package.json`, 'utf8')) as {
+  const { exports } = JSON.parse(readFileSync(packagePath(`${name}/package.json`), 'utf8')) as {
     readonly exports: Readonly<Record<string, string | Readonly<Record<string, string>>>>
   }
   return Object.values(exports)
     .flatMap((target) => (typeof target === 'string' ? [] : (target['@mycelium/source'] ?? [])))
-    .map((file) => `packages/${name}/${file.slice('./'.length)}`)
+    .map((file) => packagePath(`${name}/${file.slice('./'.length)}`))
 }
 
 /**
@@ -96,7 +51,7 @@ export default defineConfig(
     dts: false, // Declarations come from `tsc -b`.
     clean: false, // Cleaning would delete the declarations.
     entry: entries(name),
-    outDir: `packages/${name}/dist`,
+    outDir: packagePath(`${name}/dist`),
     skipNodeModulesBundle: true,
     // `traces` is no library for other programs, and does not depend on `interface`.
     ...(name !== 'traces' && { banner: { js: VERSION_CHECK } }),

@@ -4,11 +4,11 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { SMOKE } from './e2e/quick.ts'
 import { SUBJECTS } from './e2e/subjects.ts'
 
-const ALL = 'packages/*/test/**/*.spec.ts'
+const ALL = '{packages,components}/*/test/**/*.spec.ts'
 /** Property tests and simulations. Measuring their coverage would triple their time. */
-const SEARCHES = 'packages/*/test/**/*.{property,sim}.spec.ts'
+const SEARCHES = '{packages,components}/*/test/**/*.{property,sim}.spec.ts'
 /** Tests with real processes, sockets, disks and guests. */
-const SYSTEM = 'packages/*/test/**/*.node.spec.ts'
+const SYSTEM = '{packages,components}/*/test/**/*.node.spec.ts'
 const LONG_SEARCHES = SUBJECTS.find(({ name }) => name === 'simulations')?.tests ?? []
 
 /** The directory in which Node keeps compiled modules, and sources without their types. */

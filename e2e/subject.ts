@@ -1,5 +1,6 @@
 /** The types of the manifest in subjects.ts, and the functions with which it is written. */
 import type { CondaSet } from '../test-support/conda-programs.ts'
+import { packagePath } from '../test-support/package-paths.ts'
 
 export const FORMS = ['short', 'long'] as const
 export type FormName = (typeof FORMS)[number]
@@ -82,10 +83,10 @@ export function vitest(script: string, ...args: readonly string[]): Step {
 
 /** Returns patterns for the system tests of packages. The smoke tests among them are left out. */
 export function systemTests(...packages: readonly string[]): string[] {
-  return packages.map((name) => `packages/${name}/test/**/*.node.spec.ts`)
+  return packages.map((name) => packagePath(`${name}/test/**/*.node.spec.ts`))
 }
 
-/** Returns the paths of test files, which are given below `packages/` and without `.spec.ts`. */
+/** Returns the paths of test files, which begin with a package and lack `.spec.ts`. */
 export function packageTests(...paths: readonly string[]): string[] {
-  return paths.map((path) => `packages/${path}.spec.ts`)
+  return paths.map((path) => packagePath(`${path}.spec.ts`))
 }

@@ -3,8 +3,8 @@
  * The test files in `e2e/NAME/` belong to the subject NAME. `npm run test:all -- --list` prints
  * this manifest with the recorded results.
  */
-import { readdirSync } from 'node:fs'
 import { readSessions } from '../scripts/checks/readmes.ts'
+import { PACKAGE_NAMES, packagePath } from '../test-support/package-paths.ts'
 import type { SystemName } from './kvm/systems.ts'
 import { OWN_COVERAGE } from './own-coverage.ts'
 import {
@@ -16,10 +16,6 @@ import {
   tap,
   vitest,
 } from './subject.ts'
-
-const ALL = readdirSync(new URL('../packages', import.meta.url)).filter(
-  (name) => name !== 'README.md',
-)
 
 /** Returns the subject for one system of kvm/systems.ts. Each takes over an hour. */
 function kvm(name: string, system: SystemName, start?: Step): Subject {
@@ -41,10 +37,10 @@ function kvm(name: string, system: SystemName, start?: Step): Subject {
 export const SUBJECTS: readonly Subject[] = [
   {
     name: 'quick',
-    packages: ALL,
+    packages: PACKAGE_NAMES,
     needs: ['qemu', 'acme', 'stock-programs'],
     isAlways: true,
-    reads: ['packages/*/{test,sim,examples}/**'],
+    reads: ['{packages,components}/*/{test,sim,examples}/**'],
     short: {
       covers: '`npm test`: unit tests, short searches and smoke tests',
       steps: [vitest('test')],
@@ -85,7 +81,7 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'releases',
-    packages: ALL,
+    packages: PACKAGE_NAMES,
     needs: ['root'],
     isAlways: true,
     reads: ['released/**/!(*.md)', 'scripts/release/**'],
@@ -266,7 +262,7 @@ export const SUBJECTS: readonly Subject[] = [
     name: 'examples',
     packages: ['spores', 'raft', 'lease', 'consensus', 'ram', 'rhizomorph', 'storage', 'node'],
     needs: ['root', 'qemu', 'arm64'],
-    reads: ['examples/**', 'packages/*/package.json', 'scripts/build/**'],
+    reads: ['examples/**', '{packages,components}/*/package.json', 'scripts/build/**'],
     short: {
       covers: 'publishing to Verdaccio, and the libraries, the demo and the examples from there',
       steps: [tap('check:examples')],
@@ -340,7 +336,7 @@ export const SUBJECTS: readonly Subject[] = [
     name: 'lan-device',
     packages: ['gateway', 'lan', 'vms', 'compose', 'images', 'endophyte'],
     needs: ['root', 'qemu', 'discovery'],
-    reads: ['e2e/lan-device/**', 'packages/lan/test/reachability/**'],
+    reads: ['e2e/lan-device/**', 'components/lan/test/reachability/**'],
     short: { covers: 'a card on the LAN with avahi, SSDP and dnsmasq, without a guest' },
     long: { covers: 'a project and a VM with such a card, through a pulled plug' },
   },
@@ -403,7 +399,7 @@ export const SUBJECTS: readonly Subject[] = [
     name: 'own-coverage',
     packages: Object.keys(OWN_COVERAGE),
     needs: ['root', 'acme', 'places'],
-    reads: Object.keys(OWN_COVERAGE).map((name) => `packages/${name}/test/**`),
+    reads: Object.keys(OWN_COVERAGE).map((name) => packagePath(`${name}/test/**`)),
     short: {
       covers: "that these packages' own tests run 80 % of their lines",
       steps: [tap('check:own-coverage')],
@@ -412,13 +408,13 @@ export const SUBJECTS: readonly Subject[] = [
   },
   {
     name: 'packaging',
-    packages: ALL,
+    packages: PACKAGE_NAMES,
     // The example in the README of `ceph` starts a cluster.
     needs: ['root', 'arm64', 'ceph', 'mmdebstrap'],
     reads: [
       'scripts/{build,package}/**',
       'README.md',
-      'packages/*/{README.md,ADVANCED.md,examples/*}',
+      '{packages,components}/*/{README.md,ADVANCED.md,examples/*}',
       ...readSessions().keys(),
     ],
     short: {
@@ -616,7 +612,7 @@ export const SUBJECTS: readonly Subject[] = [
     name: 'tooling',
     packages: ['simulator'],
     needs: ['qemu'],
-    reads: ['scripts/**', '*.{json,ts}', '.*.{json,jsonc,mjs}', 'packages/*/bench/**'],
+    reads: ['scripts/**', '*.{json,ts}', '.*.{json,jsonc,mjs}', '{packages,components}/*/bench/**'],
     short: {
       covers: 'the scripts of this repository, and that its checks detect violations',
       steps: [

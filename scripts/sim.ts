@@ -11,7 +11,7 @@ const SEEDS_DEFAULT = 200
 
 const USAGE = `usage: npm run sim -- [PACKAGE [--seeds N] [--seed S]]
 
-Runs every packages/PACKAGE/sim/*.sim.ts over N seeds from S on. Prints how many seeds ran in a
+Runs every sim/*.sim.ts of PACKAGE over N seeds from S on. Prints how many seeds ran in a
 second and how often each rare event happened: a simulation that never saw one has not tested it.
 A failure ends with the one line that repeats it, and exit code 1. Without PACKAGE: lists those
 with simulations.
@@ -65,8 +65,8 @@ function whole(error: unknown): string {
 }
 
 const { packageName, seeds, firstSeed } = readArguments()
-const files = globSync('packages/*/sim/*.sim.ts', { cwd: root }).sort()
-const packages = [...new Set(files.map((file) => file.split('/')[1] ?? ''))]
+const files = globSync('{packages,components}/*/sim/*.sim.ts', { cwd: root }).sort()
+const packages = [...new Set(files.map((file) => file.split('/')[1] ?? ''))].sort()
 if (packageName === undefined) {
   for (const name of packages) console.log(name)
   process.exit(0)
@@ -75,7 +75,7 @@ if (!packages.includes(packageName)) {
   end(`${packageName} has no simulations; there are: ${packages.join(', ') || 'none'}`, EXIT_USAGE)
 }
 
-for (const file of files.filter((path) => path.startsWith(`packages/${packageName}/`))) {
+for (const file of files.filter((path) => path.split('/')[1] === packageName)) {
   const simulation = (await import(join(root, file))) as Simulation
   const startMs = performance.now()
   try {

@@ -4,10 +4,11 @@ import { readFileSync } from 'node:fs'
 import { createRequire, registerHooks, stripTypeScriptTypes } from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
+import { packagePath } from './package-paths.ts'
 import { root } from './system.ts'
 
 export interface Patch {
-  /** The path of a source, relative to `packages/`. */
+  /** The path of a source, beginning with its package's name. */
   readonly file: string
   /** The text to replace, which must occur exactly once. */
   readonly right: string
@@ -21,7 +22,6 @@ interface Source {
   readonly imports: ReadonlyMap<string, string>
 }
 
-const PACKAGES = join(root, 'packages')
 /** Matches the specifier in a static import or export of one of our own modules. */
 const IMPORT = /^(?:import|export)\b[\w\s{},*$]*'((?:\.|@mycelium\/)[^']+)'/gm
 
@@ -43,7 +43,7 @@ function sourceOf(path: string): Source {
 function applyPatches(patches: readonly Patch[]): Map<string, string> {
   const texts = new Map<string, string>()
   for (const { file, right, wrong } of patches) {
-    const path = join(PACKAGES, file)
+    const path = join(root, packagePath(file))
     const parts = (texts.get(path) ?? readFileSync(path, 'utf8')).split(right)
     assert.equal(parts.length, 2, `${file} must contain this text exactly once: ${right}`)
     texts.set(path, parts.join(wrong))
@@ -70,10 +70,10 @@ function withImporters(paths: Iterable<string>, entry: string): Set<string> {
 /**
  * Imports a module with patches. Only the patched sources and their importers are loaded again, so
  * all other code stays compiled and optimized from one bug to the next.
- * @param file - the module's path, relative to `packages/`
+ * @param file - the module's path, beginning with its package's name
  */
 export async function importPatched(file: string, patches: readonly Patch[]): Promise<unknown> {
-  const entry = join(PACKAGES, file)
+  const entry = join(root, packagePath(file))
   const texts = applyPatches(patches)
   const reloaded = withImporters(texts.keys(), entry)
   const query = `?patched=${++loads}`

@@ -10,8 +10,8 @@ import { COMPONENTS } from '../../packages/node/src/components.ts'
 import { BUILT_IN } from '../../packages/node/src/composition.ts'
 import { must, Place } from '../../packages/node/test/commands-kit.ts'
 import { TEST_MS_MAX } from '../../packages/node/test/volumes-kit.ts'
-import { encodeDefinition } from '../../packages/vms/src/component/definition.ts'
-import { someVm } from '../../packages/vms/test/some-vm.ts'
+import { encodeDefinition } from '../../components/vms/src/component/definition.ts'
+import { someVm } from '../../components/vms/test/some-vm.ts'
 
 vi.setConfig({ testTimeout: TEST_MS_MAX })
 

@@ -14,8 +14,8 @@ import {
   SHOP,
   useSharedState,
 } from '../../packages/compose/test/component/projects-kit.ts'
-import { PrivatePorts } from '../../packages/lan/src/component/gateway/private-ports.ts'
-import { someVm } from '../../packages/lan/test/some-vm.ts'
+import { PrivatePorts } from '../../components/lan/src/component/gateway/private-ports.ts'
+import { someVm } from '../../components/lan/test/some-vm.ts'
 import { BUILT_IN } from '../../packages/node/src/composition.ts'
 import { createUnixChannels } from '../../packages/rhizomorph/src/index.ts'
 

@@ -25,7 +25,7 @@ it(
     onTestFinished(() => place[Symbol.asyncDispose]())
     const at = ['--data-dir', place.path('node')]
     const file = fileURLToPath(
-      new URL('../../packages/vms/test/vectors/legacy-app-vm.yaml', import.meta.url),
+      new URL('../../components/vms/test/vectors/legacy-app-vm.yaml', import.meta.url),
     )
     const deploy = ['deploy', '-f', file, '--no-network', ...at]
     const ask = async (...options: string[]): Promise<Deployed> =>

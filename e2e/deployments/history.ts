@@ -3,7 +3,7 @@ import { setTimeout } from 'node:timers/promises'
 import type { ClientCall } from '@mycelium/drills/testing'
 import type { RegisterCall, RegisterOutput } from '@mycelium/test-support/register'
 import { expect, vi } from 'vitest'
-import { unexplainedKey } from '../../packages/drills/src/drill/linearizable.ts'
+import { unexplainedKey } from '../../components/drills/src/drill/linearizable.ts'
 
 /** The options of `vi.waitFor`. */
 export const PATIENT = { timeout: 120_000, interval: 50 } as const

@@ -42,8 +42,10 @@ async function fetch(cluster: Cluster, pod: string, hosts: readonly string[]): P
 
 export async function applyExamples(cluster: Cluster): Promise<void> {
   const at = (path: string) => `--filename=${fileURLToPath(new URL(path, import.meta.url))}`
-  const vms = ['game-server-vm', 'legacy-app-vm'].map((vm) => `vms/test/vectors/${vm}.yaml`)
-  const files = ['kubernetes/test/vectors', ...vms].map((path) => at(`../../packages/${path}`))
+  const vms = ['game-server-vm', 'legacy-app-vm'].map(
+    (vm) => `components/vms/test/vectors/${vm}.yaml`,
+  )
+  const files = ['packages/kubernetes/test/vectors', ...vms].map((path) => at(`../../${path}`))
   // A quota of zero keeps the examples' pods from pulling images from a registry.
   await cluster.kubectl('create namespace examples')
   await cluster.kubectl('create quota none --hard=pods=0 -n examples')

@@ -6,7 +6,7 @@ import { createSigner, decodeCanonical, encodeCanonical, nodeIdOf } from '@mycel
 import type { NodeId } from '@mycelium/interface'
 import { expect, it, vi } from 'vitest'
 import { fabricOfComponents } from '../../packages/node/src/daemon/mesh-access.ts'
-import { openNodeParts } from '../../packages/membership/src/node-parts.ts'
+import { openNodeParts } from '../../components/membership/src/node-parts.ts'
 import { configOf } from '../../packages/node/src/config/read-config.ts'
 import { must, mycelium, Place } from '../../packages/node/test/commands-kit.ts'
 

@@ -5,7 +5,7 @@ import { createSystemClock, dialProtocol } from '@mycelium/fabric'
 import { encodeCanonical, JOIN_CODE_PROTOCOL, parseJoinCode } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
-import { redeemAtAny, RESPONDERS_MAX } from '../../packages/membership/src/redeem-code.ts'
+import { redeemAtAny, RESPONDERS_MAX } from '../../components/membership/src/redeem-code.ts'
 import { must, mycelium, Place } from '../../packages/node/test/commands-kit.ts'
 
 /** The encoding of ristretto255's generator (RFC 9496, appendix A.1), which is a valid share. */

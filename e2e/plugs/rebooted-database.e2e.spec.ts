@@ -12,7 +12,7 @@ import { DrillLan, type DrillNode, injectFailure } from '@mycelium/drills/testin
 import { preparePostgresGuest } from '@mycelium/images'
 import { shortOrLong } from '@mycelium/test-support/long-form'
 import { expect, test, vi } from 'vitest'
-import { readReboots } from '../../packages/drills/src/report/read-reboots.ts'
+import { readReboots } from '../../components/drills/src/report/read-reboots.ts'
 import { BUNDLE } from '../../packages/node/test/bundle.ts'
 import { Place } from '../../packages/node/test/commands-kit.ts'
 import { NOT_CONTAINED } from '../support/contained-kit.ts'

@@ -15,11 +15,11 @@ import { PACKAGE_URL } from '../../packages/node/src/version.ts'
 import {
   readReleaseLedger,
   writeReleaseLedger,
-} from '../../packages/management/src/releases/ledger.ts'
+} from '../../components/management/src/releases/ledger.ts'
 import {
   readFormats,
   readLaterFormats,
-} from '../../packages/management/src/releases/stored-formats.ts'
+} from '../../components/management/src/releases/stored-formats.ts'
 import {
   must,
   mycelium,

@@ -5,6 +5,7 @@
 import { execFileSync } from 'node:child_process'
 import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { packagePath } from '../../test-support/package-paths.ts'
 import { root } from '../../test-support/system.ts'
 
 const native = join(root, 'native/node_modules')
@@ -120,7 +121,7 @@ function write(name: string, notices: readonly Notice[]): void {
   const parts = notices.map(
     ({ name: of, text }) => `${of}\n${'='.repeat(of.length)}\n\n${text.trim()}\n`,
   )
-  const file = join(root, `packages/${name}/THIRD-PARTY-NOTICES.txt`)
+  const file = join(root, packagePath(`${name}/THIRD-PARTY-NOTICES.txt`))
   writeFileSync(file, `This package contains code of others.\n\n${parts.join('\n\n')}`)
 }
 
@@ -131,8 +132,8 @@ write('storage', [nodeAddonApi, cLibraryIn('fuse')])
 write('endophyte', [cLibraryIn('guard')])
 write('images', [cLibraryIn('init', 'keepalive', 'load', 'memory', 'serial', 'wrappers')])
 write('cni', [cLibraryIn('cni')])
-write('ssh', bundled('packages/ssh/dist'))
-const ofPage = bundled('packages/page/build')
+write('ssh', bundled('components/ssh/dist'))
+const ofPage = bundled('components/page/build')
 write('page', ofPage)
 write('node', [
   ...compiled,

@@ -9,7 +9,7 @@ import { gzipSync } from 'node:zlib'
 import { build } from 'rolldown'
 import { root } from '../../test-support/system.ts'
 
-const folder = join(root, 'packages/page')
+const folder = join(root, 'components/page')
 const STYLES = [
   'node_modules/uplot/dist/uPlot.min.css',
   'node_modules/@xterm/xterm/css/xterm.css',

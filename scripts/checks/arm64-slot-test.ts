@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { readArchive, unpack } from '../../packages/component/src/signed.ts'
-import { nodeFileOf } from '../../packages/management/src/releases/programs.ts'
+import { nodeFileOf } from '../../components/management/src/releases/programs.ts'
 import { IS_LONG_FORM } from '../../test-support/long-form.ts'
 import { root } from '../../test-support/system.ts'
 

@@ -38,7 +38,7 @@ async function test(): Promise<void> {
     '--test',
     '--test-isolation=none',
     '--test-reporter=tap',
-    ...globSync('packages/*/test/*.arm64.ts', { cwd: root }),
+    ...globSync('{packages,components}/*/test/*.arm64.ts', { cwd: root }),
   ])
   run(process.execPath, [
     '--conditions=@mycelium/source',

@@ -158,7 +158,9 @@ describe('aims', () => {
   test("each of this checkout's names a row of the manual's page", () => {
     const pages = globSync(join(root, 'docs/reference/*benchmarks.md'))
     const rows = pages.flatMap((page) => readFileSync(page, 'utf8').split('\n'))
-    const aims = globSync(join(root, 'packages/*/bench/*.ts')).flatMap((file) => readAims(file))
+    const aims = globSync(join(root, '{packages,components}/*/bench/*.ts')).flatMap((file) =>
+      readAims(file),
+    )
     assert.ok(aims.length > 0, 'no aim was found')
     const hasRow = ({ what, baseline }: Aim): boolean =>
       rows.some((row) => row.startsWith(`| ${what} |`) && row.includes(`| ${baseline}`))

@@ -79,13 +79,13 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
     ],
     [
       'page imports VMs',
-      'packages/page/src/broken.ts',
+      'components/page/src/broken.ts',
       append("import '@mycelium/vms'"),
       'page-and-ssh-without-vms',
     ],
     [
       'browser imports the code of VMs',
-      'packages/page/web/broken.ts',
+      'components/page/web/broken.ts',
       append("import '@mycelium/vms'"),
       'browser-takes-only-types-of-vms',
     ],
@@ -380,7 +380,8 @@ function commandOf(tool: string, broken: readonly string[]): string {
   if (tool === 'test') return 'vitest run packages/ram/test/broken.spec.ts'
   const script = scripts[tool] ?? `no script is called ${tool}`
   const files = broken.join(' ')
-  if (tool === 'check:layers') return script.replace(/ packages$/, ` --max-depth 1 ${files}`)
+  if (tool === 'check:layers')
+    return script.replace(/ packages components$/, ` --max-depth 1 ${files}`)
   if (tool === 'check:lint') return script.replace(/ [.]$/, ` --format unix ${files}`)
   return tool === 'check:format' ? script.replace(/ [.]$/, ` ${files}`) : script
 }

@@ -75,7 +75,7 @@ export class FakeCheckout {
    */
   constructor(programs: Readonly<Record<string, string>> = {}) {
     copyFromRoot(['scripts/ci', 'e2e/subject.ts', 'test-support/long-form.ts'], this.folder)
-    copyFromRoot(['test-support/system.ts'], this.folder)
+    copyFromRoot(['test-support/system.ts', 'test-support/package-paths.ts'], this.folder)
     const coverage = "console.log('ok 1 - covered\\n1..1')"
     const all = { test: doubleOfVitest(PASSING), install: '', tool: '', coverage, ...programs }
     const names: Readonly<Record<string, string>> = { test: 'test', install: 'ci:install' }

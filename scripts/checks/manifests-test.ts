@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { test } from 'node:test'
+import { packagePath } from '../../test-support/package-paths.ts'
 import { root } from '../../test-support/system.ts'
 import { published, shortName } from '../release/tarballs.ts'
 import { isGenerated, listPages } from './pages.ts'
@@ -41,7 +42,7 @@ test('the root, which git gives to others, depends on nothing that npm would ins
 test('each package packs the pages beside its README, which links to them', () => {
   const unpacked = published.flatMap((one) =>
     pages
-      .filter((page) => dirname(page) === `packages/${shortName(one)}`)
+      .filter((page) => dirname(page) === packagePath(shortName(one)))
       .filter((page) => !['README.md', ...one.files].includes(basename(page))),
   )
   assert.deepEqual(unpacked, [])
@@ -49,7 +50,7 @@ test('each package packs the pages beside its README, which links to them', () =
 
 test('each package packs a changelog that begins with its version', () => {
   const wrong = published.filter((one) => {
-    const [, version] = /^## (.*)$/m.exec(read(`packages/${shortName(one)}/CHANGELOG.md`)) ?? []
+    const [, version] = /^## (.*)$/m.exec(read(packagePath(`${shortName(one)}/CHANGELOG.md`))) ?? []
     return version !== one.version || !one.files.includes('CHANGELOG.md')
   })
   assert.deepEqual(wrong.map(shortName), [])

@@ -12,7 +12,7 @@ export interface Program {
 
 /** The testable contents of a README, or of a package's page on advanced use. */
 export interface Readme {
-  /** The package's directory under `packages/`, that with `-advanced`, or `repository`. */
+  /** The package's name, that with `-advanced`, or `repository`. */
   readonly name: string
   /** The packages that its `npm run pack` and `npm install` lines name, with their scopes. */
   readonly installs: readonly string[]
@@ -24,7 +24,7 @@ export interface Readme {
 
 export function readReadmes(): readonly Readme[] {
   const inPackages = (file: string): string[] =>
-    globSync(`packages/*/${file}`, { cwd: root }).sort().map(dirname)
+    globSync(`{packages,components}/*/${file}`, { cwd: root }).sort().map(dirname)
   return [
     readReadme('repository', 'README.md'),
     ...inPackages('package.json').map((one) => readReadme(basename(one), `${one}/README.md`)),
@@ -39,7 +39,7 @@ export function readReadmes(): readonly Readme[] {
  * blocks are joined in order. A line that ends with `# prints: TEXT` fails unless it prints that.
  */
 export function readSessions(): ReadonlyMap<string, string> {
-  const files = globSync(['docs/*/*.md', 'packages/*/README.md'], { cwd: root }).sort()
+  const files = globSync(['docs/*/*.md', '{packages,components}/*/README.md'], { cwd: root }).sort()
   const sessions = files.map((file): [string, string] => {
     const blocks = readFileSync(join(root, file), 'utf8').matchAll(/^```sh run\n(.*?)^```$/gms)
     const script = [...blocks].map(([, code]) => code).join('')

@@ -17,6 +17,7 @@ import {
 import { dirname, join, relative } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { build } from 'esbuild'
+import { packagePath } from '../../test-support/package-paths.ts'
 import { published } from '../release/tarballs.ts'
 import { Installed, installNode } from './installed.ts'
 import { type Program, readReadmes, readSessions } from './readmes.ts'
@@ -234,7 +235,7 @@ describe(
     for (const { name, programs, differing } of readmes) {
       test(`README of ${name} shows one, and all examples word for word`, () => {
         assert.ok(
-          programs.length > 0 || sessions.has(`packages/${name}/README.md`),
+          programs.length > 0 || sessions.has(packagePath(`${name}/README.md`)),
           'it shows none',
         )
         assert.deepEqual(differing, [])

@@ -7,19 +7,20 @@ import { test } from 'node:test'
 import { SMOKE, STATIC_CHECKS } from '../../e2e/quick.ts'
 import { FORMS } from '../../e2e/subject.ts'
 import { SUBJECTS } from '../../e2e/subjects.ts'
+import { PACKAGE_NAMES } from '../../test-support/package-paths.ts'
 import { root } from '../../test-support/system.ts'
 import { stepsOf } from '../ci/jobs.ts'
 import { Sources } from '../ci/subject-hash.ts'
 import { matchingFiles, QUICK_PROJECTS, testFilesOf } from '../ci/test-sets.ts'
 
-const PACKAGES = readdirSync(join(root, 'packages')).filter((name) => name !== 'README.md')
 const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
   readonly scripts: Readonly<Record<string, string>>
 }
 
 const run = (program: string, ...args: readonly string[]): string =>
   execFileSync(program, args, { cwd: root, encoding: 'utf8', stdio: 'pipe' })
-const packageOf = (file: string): string | undefined => /^packages\/([^/]+)\//.exec(file)?.[1]
+const packageOf = (file: string): string | undefined =>
+  /^(?:packages|components)\/([^/]+)\//.exec(file)?.[1]
 
 test('each test file is in npm test or in exactly one subject, and vitest knows it', () => {
   const vitest = join(root, 'node_modules/vitest/vitest.mjs')
@@ -29,13 +30,15 @@ test('each test file is in npm test or in exactly one subject, and vitest knows 
   }[]
   const paths = (some: typeof known): string[] => some.map(({ file }) => relative(root, file))
   const quick = paths(known.filter(({ projectName }) => QUICK_PROJECTS.includes(projectName)))
-  const all = globSync('{e2e/!(node_modules),packages/*/test}/**/*.spec.ts', { cwd: root }).sort()
+  const all = globSync('{e2e/!(node_modules),packages/*/test,components/*/test}/**/*.spec.ts', {
+    cwd: root,
+  }).sort()
   assert.deepEqual([...quick, ...SUBJECTS.flatMap(testFilesOf)].sort(), all)
   assert.deepEqual(paths(known).sort(), all)
 })
 
 test('end-to-end tests are in the directories of subjects', () => {
-  assert.deepEqual(globSync('packages/*/test/**/*.e2e.spec.ts', { cwd: root }), [])
+  assert.deepEqual(globSync('{packages,components}/*/test/**/*.e2e.spec.ts', { cwd: root }), [])
   const allowed = ['logs', 'node_modules', 'support', ...SUBJECTS.map(({ name }) => name)]
   const directories = readdirSync(join(root, 'e2e')).filter((name) => !name.includes('.'))
   assert.deepEqual(
@@ -61,7 +64,7 @@ test('each subject has two forms, whose scripts exist, and names the packages of
       assert.ok(steps.length > 0, subject.name)
       for (const { script } of steps) assert.ok(script in scripts, script)
     }
-    for (const name of subject.packages) assert.ok(PACKAGES.includes(name), name)
+    for (const name of subject.packages) assert.ok(PACKAGE_NAMES.includes(name), name)
     for (const owner of testFilesOf(subject).flatMap((file) => packageOf(file) ?? [])) {
       assert.ok([...subject.packages, 'interface', 'component'].includes(owner), subject.name)
     }
@@ -70,10 +73,10 @@ test('each subject has two forms, whose scripts exist, and names the packages of
 })
 
 test('each package is named by a subject that does not name all', () => {
-  const narrow = SUBJECTS.filter(({ packages }) => packages.length < PACKAGES.length)
+  const narrow = SUBJECTS.filter(({ packages }) => packages.length < PACKAGE_NAMES.length)
   const named = new Set(narrow.flatMap(({ packages }) => packages))
   assert.deepEqual(
-    PACKAGES.filter((name) => !named.has(name)),
+    PACKAGE_NAMES.filter((name) => !named.has(name)),
     ['component', 'interface'],
   )
 })
@@ -96,7 +99,7 @@ test('a hash covers the pages that its tests read, and no others', () => {
 })
 
 test('each package that has system tests has a smoke test', () => {
-  const system = globSync('packages/*/test/**/*.node.spec.ts', { cwd: root })
+  const system = globSync('{packages,components}/*/test/**/*.node.spec.ts', { cwd: root })
   assert.deepEqual(new Set(matchingFiles(SMOKE).map(packageOf)), new Set(system.map(packageOf)))
 })
 

@@ -21,7 +21,7 @@ import { root } from '../../test-support/system.ts'
 /** The minimum line coverage of each package, in percent. */
 const GATE = 90
 
-const lines = new LineCoverage('packages/*/src')
+const lines = new LineCoverage('{packages,components}/*/src')
 
 /** Adds a source that Node ran directly. Node replaces types by spaces, so offsets stay valid. */
 function addSource(file: string, coverage: Profiler.ScriptCoverage): void {
@@ -34,7 +34,7 @@ function addBundle(file: string, coverage: Profiler.ScriptCoverage): void {
 }
 
 const isOurs = (file: string): boolean =>
-  /^packages\/[^/]+\/(?:src\/.*\.ts|dist\/.*\.js)$/.test(relative(root, file))
+  /^(?:packages|components)\/[^/]+\/(?:src\/.*\.ts|dist\/.*\.js)$/.test(relative(root, file))
 
 /**
  * Reads a child process's report. Returns `undefined` if the process was killed while writing it.

@@ -9,6 +9,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { OWN_COVERAGE } from '../../e2e/own-coverage.ts'
+import { packagePath } from '../../test-support/package-paths.ts'
 import { root } from '../../test-support/system.ts'
 import { countVitest } from './ci-report.ts'
 import { LineCoverage } from './line-coverage.ts'
@@ -24,7 +25,7 @@ function measure(given: string): { readonly isOk: boolean; readonly text: string
   const [name = '', part = OWN_COVERAGE[name] ?? '.'] = given.split('/')
   const reports = join(root, 'coverage/own', name)
   rmSync(reports, { recursive: true, force: true })
-  const tests = `${join('packages', name, 'test', part)}/`
+  const tests = `${join(packagePath(name), 'test', part)}/`
   const json = `${reports}.json`
   rmSync(json, { force: true })
   const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${json}`]
@@ -41,7 +42,7 @@ function measure(given: string): { readonly isOk: boolean; readonly text: string
       },
     },
   )
-  const sources = join('packages', name, 'src', part)
+  const sources = join(packagePath(name), 'src', part)
   const lines = new LineCoverage(sources)
   lines.addWorkers(reports)
   lines.printGaps()

@@ -4,6 +4,7 @@ import { createHash, hash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, matchesGlob } from 'node:path'
 import type { FormName, Subject } from '../../e2e/subject.ts'
+import { packagePath } from '../../test-support/package-paths.ts'
 import { root } from '../../test-support/system.ts'
 import { stepsOf } from './jobs.ts'
 import { testFilesOf } from './test-sets.ts'
@@ -12,11 +13,11 @@ import { testFilesOf } from './test-sets.ts'
 const SHARED_PACKAGES = ['interface', 'component']
 const SHARED_PATHS = ['native/', 'test-support/', 'pnpm-lock.yaml']
 /** These files of a package are no part of the product. */
-const NOT_PRODUCT = /^packages\/[^/]+\/(?:(?:test|sim|bench|examples)\/|[^/]+[.]md$)/
+const NOT_PRODUCT = /^(?:packages|components)\/[^/]+\/(?:(?:test|sim|bench|examples)\/|[^/]+[.]md$)/
 /** A string in a source file that may be the path of a file. */
 const PATH = /(?<=['"`]|\}\/)[\w./-]+[.]\w+(?=['"`])/g
 /** The hash follows paths into these files, but not further. Only named packages count. */
-const PRODUCT_SOURCE = /^packages\/[^/]+\/src\//
+const PRODUCT_SOURCE = /^(?:packages|components)\/[^/]+\/src\//
 /** A hash includes only its own entry of the manifest, and never the results. */
 const NEVER_HASHED = ['e2e/subjects.ts', 'e2e/results.json']
 
@@ -54,9 +55,13 @@ export class Sources {
       files.filter((file) => paths.some((path) => file.startsWith(path)))
     const tests = testFilesOf(subject)
     // A package's tests also use the programs, vectors and simulations beside them.
-    const owners = new Set(tests.flatMap((file) => /^packages\/[^/]+\//.exec(file) ?? []))
+    const owners = new Set(
+      tests.flatMap((file) => /^(?:packages|components)\/[^/]+\//.exec(file) ?? []),
+    )
     const beside = below([...owners].flatMap((owner) => [`${owner}test/`, `${owner}sim/`]))
-    const packages = [...SHARED_PACKAGES, ...subject.packages].map((name) => `packages/${name}/`)
+    const packages = [...SHARED_PACKAGES, ...subject.packages].map((name) =>
+      packagePath(`${name}/`),
+    )
     const inputs = new Set([
       ...this.#withNamedFiles([
         ...tests,

@@ -26,7 +26,10 @@ export function testFilesOf({ name, tests = [] }: Subject): string[] {
 /** Returns true if vitest's file filters select a system test. No filter selects all. */
 export function selectsSystemTests(filters: readonly string[]): boolean {
   if (filters.length === 0) return true
-  const patterns = ['packages/*/test/**/*.node.spec.ts', 'e2e/!(node_modules)/**/*.spec.ts']
+  const patterns = [
+    '{packages,components}/*/test/**/*.node.spec.ts',
+    'e2e/!(node_modules)/**/*.spec.ts',
+  ]
   const files = globSync(patterns, { cwd: root }).map((file) => join(root, file).toLowerCase())
   // A filter is a part of a path, which may be relative and may end with a line number.
   const parts = filters

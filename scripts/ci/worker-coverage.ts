@@ -47,7 +47,8 @@ Object.assign(globalThis, { linesRun })
 registerHooks({
   load(url, context, next) {
     const file = url.startsWith('file:') ? fileURLToPath(url) : root
-    if (!/^packages\/[^/]+\/src\/.*\.ts$/.test(relative(root, file))) return next(url, context)
+    if (!/^(?:packages|components)\/[^/]+\/src\/.*\.ts$/.test(relative(root, file)))
+      return next(url, context)
     return { format: 'module-typescript', source: withMarkers(file), shortCircuit: true }
   },
 })

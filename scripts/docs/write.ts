@@ -25,14 +25,14 @@ async function findingsFile(file: string): Promise<FindingsFile> {
   return { source: sourceOf(file), exports }
 }
 
-const findingsFiles = globSync('packages/*/src/**/findings.ts', { cwd: root }).sort()
+const findingsFiles = globSync('{packages,components}/*/src/**/findings.ts', { cwd: root }).sort()
 const [folder = join(root, 'docs/reference')] = process.argv.slice(2)
 const pages = {
   'commands.md': commandsPage(createProgram(process, () => () => Promise.resolve())),
-  'settings.md': settingsPage(BUILT_IN, sourceOf('packages/*/src/**/settings.ts')),
+  'settings.md': settingsPage(BUILT_IN, sourceOf('{packages,components}/*/src/**/settings.ts')),
   'peer-requests.md': peerRequestsPage(PEER_DECLARATIONS),
   'errors.md': errorsPage(BUILT_IN, {
-    classes: sourceOf('packages/*/src/**/*errors.ts'),
+    classes: sourceOf('{packages,components}/*/src/**/*errors.ts'),
     constants: sourceOf('packages/component/src/constants.ts'),
   }),
   'findings.md': findingsPage(await Promise.all(findingsFiles.map(findingsFile))),

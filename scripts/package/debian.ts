@@ -4,7 +4,7 @@ import { globSync, lstatSync, readFileSync } from 'node:fs'
 import { mkdir, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { NEEDRESTART_FILE, PACKAGE_DROP_IN } from '../../packages/setup/src/core/systemd-unit.ts'
+import { NEEDRESTART_FILE, PACKAGE_DROP_IN } from '../../components/setup/src/core/systemd-unit.ts'
 import { isNewer, newestSymbols } from '../build/symbol-versions.ts'
 import type { Target } from './targets.ts'
 

@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { prepareShop, SHOP, writeShop } from '../../packages/drills/src/drill/project/shop.ts'
-import type { Deployed } from '../../packages/drills/src/testing.ts'
+import { prepareShop, SHOP, writeShop } from '../../components/drills/src/drill/project/shop.ts'
+import type { Deployed } from '../../components/drills/src/testing.ts'
 import {
   DIRECTORY,
   isIsolated,

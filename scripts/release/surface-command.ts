@@ -177,7 +177,7 @@ async function linesOfDaemon(): Promise<readonly SurfaceLine[]> {
 
 /** Yields the names that programs match: error codes, and the schema names of `-o json`. */
 function* linesOfNames(): Iterable<SurfaceLine> {
-  const sources = globSync('packages/*/src/**/*.ts', { cwd: root })
+  const sources = globSync('{packages,components}/*/src/**/*.ts', { cwd: root })
     .map((file) => readFileSync(join(root, file), 'utf8'))
     .join('\n')
   const declared = /(?:\bcode(?:: string)? =|\bkind = \{[^}]*\bcode:) '(ERR_\w+)'/g

@@ -1,6 +1,6 @@
 /** Lists the public surface of each library, from its built declarations. */
 import { globSync, readFileSync } from 'node:fs'
-import { dirname, join, relative, sep } from 'node:path'
+import { basename, dirname, join, relative, sep } from 'node:path'
 import ts from 'typescript'
 import { aliasLine, sortLines, type Surface, type SurfaceLine } from './surface.ts'
 import { root } from '../../test-support/system.ts'
@@ -13,7 +13,7 @@ interface Manifest {
 
 /** A library, and the exports of its entry points (faces). */
 interface Library {
-  /** The name of its directory in `packages/`. */
+  /** The name of its directory. */
   readonly id: string
   readonly manifest: Manifest
   readonly exported: readonly Export[]
@@ -57,7 +57,7 @@ function textOf(node: ts.Node): string {
 function packageOf(node: ts.Node): string {
   const { fileName } = node.getSourceFile()
   const [, ofOthers] = /^.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(fileName) ?? []
-  return ofOthers ?? relative(join(root, 'packages'), fileName).split(sep)[0] ?? ''
+  return ofOthers ?? relative(root, fileName).split(sep)[1] ?? ''
 }
 
 type Member = ts.ClassElement | ts.TypeElement | ts.EnumMember
@@ -241,7 +241,7 @@ class Declarations {
 }
 
 const isOurs = (node: ts.Node): boolean =>
-  node.getSourceFile().fileName.startsWith(join(root, 'packages')) &&
+  /^(?:packages|components)\//.test(relative(root, node.getSourceFile().fileName)) &&
   !node.getSourceFile().fileName.includes('/node_modules/')
 
 /** True unless the node is a parameter, a member, or a whole module imported with `import * as`. */
@@ -249,7 +249,7 @@ const isTopLevel = (node: ts.Node): boolean =>
   !ts.isSourceFile(node) && (ts.isSourceFile(node.parent) || ts.isVariableDeclaration(node))
 
 export function surfaceOfLibraries(): Surface {
-  const manifests = globSync('packages/*/package.json', { cwd: root }).map((file) => ({
+  const manifests = globSync('{packages,components}/*/package.json', { cwd: root }).map((file) => ({
     folder: join(root, dirname(file)),
     manifest: JSON.parse(readFileSync(join(root, file), 'utf8')) as Manifest,
   }))
@@ -269,7 +269,7 @@ export function surfaceOfLibraries(): Surface {
     return checker.getExportsOfModule(symbol)
   }
   const found = libraries.map((library) => ({
-    id: relative(join(root, 'packages'), library.folder),
+    id: basename(library.folder),
     manifest: library.manifest,
     exported: facesOf(library).flatMap(({ face, file }) =>
       exportsOf(file).map((symbol) => ({

@@ -20,10 +20,12 @@ export interface Manifest {
 export const SCOPE = '@mycelium/'
 
 /** The manifests of all published packages, sorted by name. */
-export const published: readonly Manifest[] = globSync('packages/*/package.json', { cwd: root })
-  .sort()
+export const published: readonly Manifest[] = globSync('{packages,components}/*/package.json', {
+  cwd: root,
+})
   .map((file) => JSON.parse(readFileSync(join(root, file), 'utf8')) as Manifest)
   .filter((manifest) => manifest.private !== true)
+  .sort((a, b) => a.name.localeCompare(b.name))
 
 /** Returns the name of a package without its scope, which is also the name of its directory. */
 export function shortName({ name }: Manifest): string {

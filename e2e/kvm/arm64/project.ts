@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { mkdirSync } from 'node:fs'
-import { DrillLan, ProjectDrill, SHOP } from '../../../packages/drills/src/testing.ts'
+import { DrillLan, ProjectDrill, SHOP } from '../../../components/drills/src/testing.ts'
 import { check } from '../inside/check.ts'
 import { BIN } from '../inside/daemon.ts'
 

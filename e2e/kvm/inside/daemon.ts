@@ -7,7 +7,7 @@ import {
   type CommandName,
   type CommandOptions,
   type CommandResult,
-} from '../../../packages/drills/src/node-client.ts'
+} from '../../../components/drills/src/node-client.ts'
 
 /** The command `mycelium`. */
 export const BIN = '/opt/mycelium/dist/bin.js'

@@ -1,7 +1,7 @@
 /** The part `drill`: the memory drill passes, though KVM rewrites its wall clock on loading. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import type { DemoReport } from '../../../packages/drills/src/demo/report.ts'
+import type { DemoReport } from '../../../components/drills/src/demo/report.ts'
 import type { System } from '../systems.ts'
 import { check } from './check.ts'
 import { BIN } from './daemon.ts'

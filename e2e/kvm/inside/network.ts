@@ -1,7 +1,7 @@
 /** A network of daemons in the nested machine, with one VM. */
 import assert from 'node:assert/strict'
 import { setTimeout } from 'node:timers/promises'
-import { until } from '../../../packages/drills/src/drill/until.ts'
+import { until } from '../../../components/drills/src/drill/until.ts'
 import type { Daemon } from './daemon.ts'
 
 export const name = 'guest'

@@ -5,7 +5,7 @@
  * Arguments: the database's address, and a name that no other client has.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { Postgres } from '../../../packages/drills/src/drill/postgres.ts'
+import { Postgres } from '../../../components/drills/src/drill/postgres.ts'
 
 export interface Answer {
   /** Names the boot of the guest that has answered. */

@@ -10,7 +10,7 @@ import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'nod
 import { join } from 'node:path'
 import { DrillLan } from '@mycelium/drills/testing'
 import { makeCountingSystem } from '@mycelium/test-support/counting-system'
-import { buildCloudSeed } from '../../../packages/vms/src/core/cloud-seed.ts'
+import { buildCloudSeed } from '../../../components/vms/src/core/cloud-seed.ts'
 
 const [bundle = '', folder = '', disk = '', mode = '', ...steps] = process.argv.slice(2)
 process.argv[1] = bundle

@@ -4,8 +4,8 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { FaultyDisk } from '../../../packages/drills/src/drill/sick/faulty-disk.ts'
-import { until } from '../../../packages/drills/src/drill/until.ts'
+import { FaultyDisk } from '../../../components/drills/src/drill/sick/faulty-disk.ts'
+import { until } from '../../../components/drills/src/drill/until.ts'
 
 const [bundle = '', folder = ''] = process.argv.slice(2)
 process.argv[1] = bundle

@@ -1,18 +1,16 @@
 /** Checks that no built-in component serves other nodes without a declaration. */
-import { globSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { readSources } from '@mycelium/test-support/package-paths'
 import { PeerChannel, PeerMessage, PeerRequest } from '@mycelium/component/peers'
 import { expect, it } from 'vitest'
 import { PEER_DECLARATIONS } from './peer-declarations.ts'
 
-const cwd = join(import.meta.dirname, '../..')
 /** These implement transports, channels and the declarations, or use the protocols of libp2p. */
 const MACHINERY = /^(component|fabric|identity|interface|simulator)\/|^rhizomorph\/src\/[^/]+$/
 /** These serve the members of a program's own store, and run in no node. */
 const OUTSIDE_NODES = /^(spores\/src\/store\/|ram\/src\/replicated\/|storage\/src\/volume-repairs)/
-const SOURCES = globSync('*/src/**/*.ts', { cwd })
-  .filter((file) => !MACHINERY.test(file) && !OUTSIDE_NODES.test(file))
-  .map((file) => ({ file, code: withoutComments(readFileSync(join(cwd, file), 'utf8')) }))
+const SOURCES = [...readSources()]
+  .filter(([file]) => !MACHINERY.test(file) && !OUTSIDE_NODES.test(file))
+  .map(([file, code]) => ({ file, code: withoutComments(code) }))
 
 /** The files that accept channels by themselves, each with the declaration that covers it. */
 const ACCEPTORS: Readonly<Record<string, string | undefined>> = {

@@ -19,11 +19,11 @@ import {
 } from './printed-commands.ts'
 
 const FILES = [
-  'packages/*/src/**/*.ts',
-  'packages/page/web/**/*.{ts,tsx}',
+  '{packages,components}/*/src/**/*.ts',
+  'components/page/web/**/*.{ts,tsx}',
   '*.md',
   'docs/*/*.md',
-  'packages/*/!(CHANGELOG).md',
+  '{packages,components}/*/!(CHANGELOG).md',
 ]
 
 /** What follows `mycelium` but cannot be parsed, by its first words. */

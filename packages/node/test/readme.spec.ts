@@ -53,7 +53,9 @@ it('the error classes match the documented error table', () => {
     code,
     name,
   }))
-  const sources = globSync('packages/*/src/**/errors.ts', { cwd: root }).map(read).join('')
+  const sources = globSync('{packages,components}/*/src/**/errors.ts', { cwd: root })
+    .map(read)
+    .join('')
   const kinds = [...sources.matchAll(/name: '(\w+)',\s+code: '(ERR_NODE_\w+)'/g)]
   expect(rows).not.toEqual([])
   expect(new Set(rows)).toEqual(new Set(kinds.map(([, name, code]) => ({ code, name }))))
@@ -65,7 +67,7 @@ it('every code that has an exit code is in the table of some package', () => {
     .filter((code) => code.startsWith('ERR_'))
   const tables = [
     page('reference/errors'),
-    ...globSync('packages/*/{README,ADVANCED}.md', { cwd: root }).map(read),
+    ...globSync('{packages,components}/*/{README,ADVANCED}.md', { cwd: root }).map(read),
   ]
   expect(codes.length).toBeGreaterThan(5)
   for (const code of codes) {
@@ -313,6 +315,8 @@ it('the Grafana dashboard queries only metrics that the docs list', () => {
 })
 
 it('no example has a secret that works', () => {
-  const paths = globSync(['README.md', 'packages/*/*.md', 'docs/*/*.md'], { cwd: root })
+  const paths = globSync(['README.md', '{packages,components}/*/*.md', 'docs/*/*.md'], {
+    cwd: root,
+  })
   expect(paths.filter((path) => /secret(?::| =) ['"][^'"]{16}/.test(read(path)))).toEqual([])
 })

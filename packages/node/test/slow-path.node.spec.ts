@@ -32,7 +32,7 @@ it.skipIf(NO_SLOW_PATH)(
 it.skipIf(NO_SLOW_PATH)(
   `an alert outlasts four lost SYNs${NO_SLOW_PATH}`,
   () => {
-    const path = '../../events/src/component/alerts/deliver.ts'
+    const path = '../../../components/events/src/component/alerts/deliver.ts'
     const output = runOnSlowPath(
       `
     const { sendHeartbeat } = await import('${new URL(path, import.meta.url).href}')

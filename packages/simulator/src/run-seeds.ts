@@ -17,7 +17,7 @@ export interface Simulation {
 }
 
 export interface RunSeedsInit {
-  /** The directory under `packages/`, used in the command that reproduces a failure. */
+  /** The package's name, used in the command that reproduces a failure. */
   readonly packageName: string
   /** @default 200 */
   readonly seeds?: number

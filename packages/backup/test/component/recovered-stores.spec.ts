@@ -1,13 +1,9 @@
 /** Says for each store of a node what a recovery does with it, so that none is lost unnoticed. */
-import { globSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { readSources } from '@mycelium/test-support/package-paths'
 import { expect, it } from 'vitest'
 import { DROPPED_PREFIXES } from '../../src/component/recovery.ts'
 
-const PACKAGES = join(import.meta.dirname, '../../..')
-const SOURCES = globSync('*/src/**/*.ts', { cwd: PACKAGES }).map(
-  (path) => [path.replace('/src', ''), readFileSync(join(PACKAGES, path), 'utf8')] as const,
-)
+const SOURCES = [...readSources()].map(([path, code]) => [path.replace('/src', ''), code] as const)
 
 /** The parts of the shared state that a recovery deletes, and what replaces each. */
 const DROPPED: Readonly<Record<string, string>> = {

@@ -3,6 +3,7 @@ import { chmodSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import type * as Drills from '@mycelium/drills/testing'
+import { packagePath } from '../../../../test-support/package-paths.ts'
 
 export interface CheckoutLan {
   readonly lan: Drills.DrillLan
@@ -19,7 +20,8 @@ export async function formLanOf(
   checkout: string,
   { ends, signal }: { readonly ends: AsyncDisposableStack; readonly signal: AbortSignal },
 ): Promise<CheckoutLan> {
-  const load = (path: string): Promise<unknown> => import(resolve(checkout, 'packages', path))
+  const load = (path: string): Promise<unknown> =>
+    import(resolve(checkout, packagePath(path, checkout)))
   // The drill code starts every daemon and command from `process.argv[1]`.
   const useProgram = (): void => {
     process.argv[1] = resolve(checkout, 'packages/node/dist/bin.js')

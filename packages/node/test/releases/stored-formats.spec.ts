@@ -1,13 +1,14 @@
 /** Keeps the formats that package.json declares equal to what the sources can write. */
-import { globSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { readSources } from '@mycelium/test-support/package-paths'
 import { root } from '@mycelium/test-support/system'
 import { expect, it, onTestFinished } from 'vitest'
 import { readFormats } from '@mycelium/management/releases'
 import { PACKAGE_URL } from '../../src/version.ts'
 
-const PACKAGES = join(root, 'packages')
+const SOURCES = readSources()
 const { storedFormats: STORED, laterFormats: LATER } = JSON.parse(
   readFileSync(new URL('package.json', PACKAGE_URL), 'utf8'),
 ) as Readonly<Record<'storedFormats' | 'laterFormats', Readonly<Record<string, number>>>>
@@ -86,7 +87,7 @@ const MARKS = [
 ]
 const QUESTION = /\bmayWriteFormat\([^')]+'([\w-]+)',\s+(\d+)/g
 
-const sourceOf = (path: string): string => readFileSync(join(PACKAGES, path), 'utf8')
+const sourceOf = (path: string): string => SOURCES.get(path) ?? expect.fail(`${path} is missing`)
 
 function newestIn(path: string): number {
   const source = sourceOf(path)
@@ -115,7 +116,7 @@ it('asks mayWriteFormat for each later version, and for no other', () => {
     expect(count, name).toBeGreaterThan(0)
     return Array.from({ length: count }, (_, index) => `${name} ${newest - index}`)
   })
-  const asked = globSync('*/src/**/*.ts', { cwd: PACKAGES }).flatMap((path) =>
+  const asked = [...SOURCES.keys()].flatMap((path) =>
     [...sourceOf(path).matchAll(QUESTION)].map(([, name, version]) => `${name} ${version}`),
   )
   expect(new Set(asked)).toEqual(new Set(later))
@@ -132,7 +133,7 @@ it('declares the newest version of each stored format', () => {
 })
 
 it('knows every file that numbers a format', () => {
-  const found = globSync('*/src/**/*.ts', { cwd: PACKAGES }).filter(
+  const found = [...SOURCES.keys()].filter(
     (path) => !NOT_STORED.some((pattern) => pattern.test(path)) && newestIn(path) > 0,
   )
   expect(found.sort()).toEqual(Object.values(NUMBERED).sort())
@@ -142,7 +143,7 @@ it('reads the formats of a program that is installed as a link', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'mycelium-formats-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const script = join(folder, 'mycelium')
-  symlinkSync(join(PACKAGES, 'node/src/bin.ts'), script)
+  symlinkSync(join(root, 'packages/node/src/bin.ts'), script)
   expect(await readFormats({ node: process.execPath, script })).toEqual(
     await readFormats(PACKAGE_URL),
   )
