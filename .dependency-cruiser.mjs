@@ -1,3 +1,5 @@
+import { directoryLayers } from './scripts/checks/directory-layers.mjs'
+
 /** Layers, lowest first. A package may import only from layers strictly below its own. */
 const layers = [
   // Libraries that know nothing of a node.
@@ -50,6 +52,29 @@ const notSideways = layers.map((names, index) =>
   ),
 )
 
+const isDirectory = (name) => name.endsWith('/')
+const withinPackages = Object.entries(directoryLayers).flatMap(([directory, order]) => {
+  const paths = (names) =>
+    `^${directory}/(?:${names.map((one) => (isDirectory(one) ? one : `${one}[.]ts$`)).join('|')})`
+  const notUpwardFrom = (name, index) => {
+    const beside = order[index].filter((one) => one !== name && [one, name].some(isDirectory))
+    const forbidden = [...beside, ...order.slice(index + 1).flat()]
+    const comment = `${directory}/${name} may import only from lower layers.`
+    return forbidden.length === 0
+      ? []
+      : rule('directory-not-upward', comment, { path: paths([name]) }, { path: paths(forbidden) })
+  }
+  return [
+    ...order.flatMap((names, index) => names.flatMap((name) => notUpwardFrom(name, index))),
+    rule(
+      'no-directory-without-layer',
+      'Add it to scripts/checks/directory-layers.mjs.',
+      { path: `^${directory}/`, pathNot: paths(order.flat()) },
+      {},
+    ),
+  ]
+})
+
 /** The files that may have cyclic type imports, each with its reason. */
 const circlesOfTypes = [
   // This is one state machine, split by role for readability. Each role's functions work on the
@@ -61,6 +86,7 @@ export default {
   forbidden: [
     ...notUpward,
     ...notSideways,
+    ...withinPackages,
     rule(
       'no-package-without-layer',
       'Add the package to `layers`.',
