@@ -1,8 +1,8 @@
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
-import { SMOKE } from './e2e/quick.ts'
-import { SUBJECTS } from './e2e/subjects.ts'
+import { SMOKE } from './scripts/subjects/quick.ts'
+import { SUBJECTS } from './scripts/subjects/subjects.ts'
 
 const ALL = '{packages,components}/*/test/**/*.spec.ts'
 /** Property tests and simulations. Measuring their coverage would triple their time. */

@@ -2,7 +2,7 @@
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { argumentFault, root } from '../test-support/system.ts'
-import { pack, withDependencies } from './release/tarballs.ts'
+import { pack, withDependencies } from '../test-support/published/tarballs.ts'
 
 const EXIT_FAILED = 1
 const EXIT_USAGE = 2

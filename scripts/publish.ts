@@ -3,9 +3,9 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { argumentFault, root } from '../test-support/system.ts'
-import { ARCHITECTURES } from './release/prebuilds.ts'
+import { ARCHITECTURES } from '../test-support/published/prebuilds.ts'
 import { publish } from './release/registry.ts'
-import { pack, published } from './release/tarballs.ts'
+import { pack, published } from '../test-support/published/tarballs.ts'
 
 const EXIT_FAILED = 1
 const EXIT_USAGE = 2

@@ -26,14 +26,14 @@ import type { CommandResult } from '../../components/drills/src/testing.ts'
 import { openGuestCache } from '../../packages/images/src/guest/cache.ts'
 import { readFormats } from '../../components/management/src/releases/stored-formats.ts'
 import { commandLineOf, familyOf } from '../../packages/node/test/process-family.ts'
-import { deployShop, isolateWithGuests, LAN_RANGE } from '../../scripts/release/released-guests.ts'
+import { deployShop, isolateWithGuests, LAN_RANGE } from '../support/released-guests.ts'
 import {
   CURRENT_PROGRAM,
   DIRECTORY,
   eventually,
   type Network,
   withNetwork,
-} from '../../scripts/release/released-network.ts'
+} from '../support/released-network.ts'
 import { ONLY_LONG } from '../../test-support/long-form.ts'
 import { releasedCommits } from '../../test-support/release-checkouts.ts'
 import { useFakeDebian } from '../updates/fake-debian.ts'

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { EXIT_MACHINE_LACKS } from '../../test-support/system.ts'
-import { eventually } from '../../scripts/release/released-network.ts'
+import { eventually } from '../support/released-network.ts'
 import { STOCK_CACHE } from './root.ts'
 
 const VARIABLE = 'MYCELIUM_STOCK_SITE'

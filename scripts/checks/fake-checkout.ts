@@ -55,7 +55,7 @@ const FILES = {
   'docs/lan.md': '',
   'e2e/backup/one.spec.ts': '',
   'e2e/lan/one.spec.ts': "import '../support/kit.ts'",
-  'e2e/subjects.ts': `export const SUBJECTS = ${JSON.stringify(SUBJECTS)}`,
+  'scripts/subjects/subjects.ts': `export const SUBJECTS = ${JSON.stringify(SUBJECTS)}`,
   'e2e/support/kit.ts': "new URL('../../docs/lan.md', import.meta.url)",
   'packages/backup/src/index.ts': '',
 }
@@ -74,7 +74,10 @@ export class FakeCheckout {
    *   without a report (`tool`), and of a further check that prints TAP (`tap`)
    */
   constructor(programs: Readonly<Record<string, string>> = {}) {
-    copyFromRoot(['scripts/ci', 'e2e/subject.ts', 'test-support/long-form.ts'], this.folder)
+    copyFromRoot(
+      ['scripts/ci', 'scripts/subjects/subject.ts', 'test-support/long-form.ts'],
+      this.folder,
+    )
     copyFromRoot(['test-support/system.ts', 'test-support/package-paths.ts'], this.folder)
     const coverage = "console.log('ok 1 - covered\\n1..1')"
     const all = { test: doubleOfVitest(PASSING), install: '', tool: '', coverage, ...programs }
@@ -87,7 +90,7 @@ export class FakeCheckout {
     }
     this.write('package.json', JSON.stringify({ type: 'module', scripts }))
     this.write(
-      'e2e/quick.ts',
+      'scripts/subjects/quick.ts',
       `import { exitCode, tap } from './subject.ts'
 export const SMOKE = []
 export const STATIC_CHECKS = [exitCode('check:tool'), ${'tap' in all ? "tap('check:tap')" : ''}]`,

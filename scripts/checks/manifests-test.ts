@@ -5,7 +5,7 @@ import { basename, dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { packagePath } from '../../test-support/package-paths.ts'
 import { root } from '../../test-support/system.ts'
-import { published, shortName } from '../release/tarballs.ts'
+import { published, shortName } from '../../test-support/published/tarballs.ts'
 import { isGenerated, listPages } from './pages.ts'
 
 const read = (file: string): string => readFileSync(join(root, file), 'utf8')

@@ -12,8 +12,8 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { build } from 'esbuild'
 import { runTool } from '../../test-support/system.ts'
-import { pack, withDependencies } from '../release/tarballs.ts'
-import { oldestNode } from './installed.ts'
+import { pack, withDependencies } from '../../test-support/published/tarballs.ts'
+import { oldestNode } from '../../test-support/published/installed.ts'
 import { readReadmes } from './readmes.ts'
 
 const PORTABLE = ['spores', 'rhizomorph', 'consensus']

@@ -8,8 +8,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { aboveFloor, isNewer, newestSymbols } from '../build/symbol-versions.ts'
-import { ARCHITECTURES, PREBUILDS } from '../release/prebuilds.ts'
-import { pack, published, shortName } from '../release/tarballs.ts'
+import { ARCHITECTURES, PREBUILDS } from '../../test-support/published/prebuilds.ts'
+import { pack, published, shortName } from '../../test-support/published/tarballs.ts'
 import { root } from '../../test-support/system.ts'
 
 /**

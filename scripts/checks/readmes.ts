@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { root } from '../../test-support/system.ts'
-import { SCOPE } from '../release/tarballs.ts'
+import { SCOPE } from '../../test-support/published/tarballs.ts'
 
 /** A TypeScript program that a README shows. */
 export interface Program {

@@ -2,7 +2,7 @@
  * Runs CI: the static checks, the subjects that always run, and as many other short forms as
  * schedule.ts has time for. It reads the recorded results, and never writes them.
  */
-import { SUBJECTS } from '../../e2e/subjects.ts'
+import { SUBJECTS } from '../subjects/subjects.ts'
 import { plannedJob, STATIC_JOBS } from './jobs.ts'
 import { standingsOf } from './results.ts'
 import { Runner } from './runner.ts'

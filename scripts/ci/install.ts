@@ -1,5 +1,5 @@
 /**
- * Installs what the arguments name: needs of e2e/subject.ts, or other names of with-node.sh. Exits
+ * Installs what the arguments name: needs of scripts/subjects/subject.ts, or other names of with-node.sh. Exits
  * with 3 if programs from conda-forge cannot be installed. Without root it installs nothing from
  * Debian, and names the packages.
  */

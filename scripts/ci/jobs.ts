@@ -1,6 +1,6 @@
 /** Turns the manifest into jobs. A job is a static check, or one form of a subject. */
-import { STATIC_CHECKS } from '../../e2e/quick.ts'
-import { type FormName, type Need, type Step, type Subject, vitest } from '../../e2e/subject.ts'
+import { STATIC_CHECKS } from '../subjects/quick.ts'
+import { type FormName, type Need, type Step, type Subject, vitest } from '../subjects/subject.ts'
 import type { Planned, Timing } from './schedule.ts'
 import { testFilesOf } from './test-sets.ts'
 

@@ -1,6 +1,6 @@
 /**
  * Measures packages by their own tests alone, and prints TAP. The arguments name packages, or
- * components as in `backup/component`. Without any, it checks those of e2e/own-coverage.ts.
+ * components as in `backup/component`. Without any, it checks those of scripts/subjects/own-coverage.ts.
  *
  * Only the lines that run in vitest's workers count, so starting a daemon adds nothing. Each
  * package gets a run of its own, because a worker runs the top level of a module only once.
@@ -8,7 +8,7 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { OWN_COVERAGE } from '../../e2e/own-coverage.ts'
+import { OWN_COVERAGE } from '../subjects/own-coverage.ts'
 import { packagePath } from '../../test-support/package-paths.ts'
 import { root } from '../../test-support/system.ts'
 import { countVitest } from './ci-report.ts'

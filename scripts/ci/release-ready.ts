@@ -1,6 +1,6 @@
 /** Fails unless every subject has passed in both forms with today's sources. */
-import { FORMS } from '../../e2e/subject.ts'
-import { SUBJECTS } from '../../e2e/subjects.ts'
+import { FORMS } from '../subjects/subject.ts'
+import { SUBJECTS } from '../subjects/subjects.ts'
 import { describeStanding, standingsOf } from './results.ts'
 import { Sources } from './subject-hash.ts'
 

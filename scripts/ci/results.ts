@@ -1,7 +1,7 @@
 /** The recorded results in e2e/results.json: the latest one for each subject and form. */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { FormName, Subject } from '../../e2e/subject.ts'
+import type { FormName, Subject } from '../subjects/subject.ts'
 import { root } from '../../test-support/system.ts'
 import type { Counts } from './ci-report.ts'
 import type { Sources } from './subject-hash.ts'

@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join, relative } from 'node:path'
-import type { FormName, Step } from '../../e2e/subject.ts'
+import type { FormName, Step } from '../subjects/subject.ts'
 import { EXIT_MACHINE_LACKS, root } from '../../test-support/system.ts'
 import {
   addCounts,

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { createHash, hash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, matchesGlob } from 'node:path'
-import type { FormName, Subject } from '../../e2e/subject.ts'
+import type { FormName, Subject } from '../subjects/subject.ts'
 import { packagePath } from '../../test-support/package-paths.ts'
 import { root } from '../../test-support/system.ts'
 import { stepsOf } from './jobs.ts'
@@ -19,7 +19,7 @@ const PATH = /(?<=['"`]|\}\/)[\w./-]+[.]\w+(?=['"`])/g
 /** The hash follows paths into these files, but not further. Only named packages count. */
 const PRODUCT_SOURCE = /^(?:packages|components)\/[^/]+\/src\//
 /** A hash includes only its own entry of the manifest, and never the results. */
-const NEVER_HASHED = ['e2e/subjects.ts', 'e2e/results.json']
+const NEVER_HASHED = ['scripts/subjects/subjects.ts', 'e2e/results.json']
 
 const git = (...args: readonly string[]): string =>
   execFileSync('git', args, { cwd: root, encoding: 'utf8', maxBuffer: Infinity })

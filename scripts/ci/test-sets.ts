@@ -1,8 +1,8 @@
 /** Finds the test files of `npm test` and of each subject. */
 import { globSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { SMOKE } from '../../e2e/quick.ts'
-import type { Subject } from '../../e2e/subject.ts'
+import { SMOKE } from '../subjects/quick.ts'
+import type { Subject } from '../subjects/subject.ts'
 import { root } from '../../test-support/system.ts'
 
 /** The vitest projects that `npm test` runs without a filter. */

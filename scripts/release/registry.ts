@@ -2,8 +2,8 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { ARCHITECTURES, PREBUILDS } from './prebuilds.ts'
-import { type Manifest, SCOPE, shortName } from './tarballs.ts'
+import { ARCHITECTURES, PREBUILDS } from '../../test-support/published/prebuilds.ts'
+import { type Manifest, SCOPE, shortName } from '../../test-support/published/tarballs.ts'
 
 /** The keys of `publishConfig` that cannot choose a registry. */
 const PUBLISH_CONFIG_KEYS = ['access', 'executableFiles']

@@ -26,8 +26,8 @@ import {
   logInToPage,
   receiveAlerts,
   useVolume,
-} from './released-clients.ts'
-import { checkLibraries } from './released-libraries.ts'
+} from './clients.ts'
+import { checkLibraries } from './libraries.ts'
 import {
   CURRENT_PROGRAM,
   DIRECTORY,
@@ -38,7 +38,7 @@ import {
   type Network,
   withNetwork,
   WITNESS,
-} from './released-network.ts'
+} from '../support/released-network.ts'
 import { root } from '../../test-support/system.ts'
 
 /** released/README.md explains each form. */

@@ -1,6 +1,6 @@
 /** The types of the manifest in subjects.ts, and the functions with which it is written. */
-import type { CondaSet } from '../test-support/conda-programs.ts'
-import { packagePath } from '../test-support/package-paths.ts'
+import type { CondaSet } from '../../test-support/conda-programs.ts'
+import { packagePath } from '../../test-support/package-paths.ts'
 
 export const FORMS = ['short', 'long'] as const
 export type FormName = (typeof FORMS)[number]

@@ -10,7 +10,7 @@ import { createHost, createSite } from '../../packages/consensus/test/service/pl
 import * as diskModule from '../../packages/endophyte/src/disk/disk-folder.ts'
 import * as sporesPackage from '../../packages/spores/src/index.ts'
 import * as storagePackage from '../../packages/storage/src/index.ts'
-import { DIRECTORY, eventually } from './released-network.ts'
+import { DIRECTORY, eventually } from '../support/released-network.ts'
 
 type Code = Pick<typeof sporesPackage, 'openStore'> &
   Pick<typeof storagePackage, 'openStorage'> &

@@ -9,9 +9,9 @@ import { join, resolve } from 'node:path'
 import { SHOP } from '../../components/drills/src/drill/project/shop.ts'
 import type { CommandResult } from '../../components/drills/src/testing.ts'
 import { GitServer } from '../../test-support/git-server.ts'
-import { ARCHIVE_SETTINGS, LAPTOP, logInToPage } from './released-clients.ts'
-import { deployShop, exitWith, isolateWithGuests, LAN_RANGE } from './released-guests.ts'
-import { LIBRARY_FOLDERS, writeLibraries } from './released-libraries.ts'
+import { ARCHIVE_SETTINGS, LAPTOP, logInToPage } from './clients.ts'
+import { deployShop, exitWith, isolateWithGuests, LAN_RANGE } from '../support/released-guests.ts'
+import { LIBRARY_FOLDERS, writeLibraries } from './libraries.ts'
 import {
   CLIENT_ADDRESS,
   DIRECTORY,
@@ -20,7 +20,7 @@ import {
   eventually,
   type Network,
   withNetwork,
-} from './released-network.ts'
+} from '../support/released-network.ts'
 
 const USAGE = 'usage: npm run release:data -- CHECKOUT FOLDER'
 /** The full nodes of the network `garden`, with their names. The last one is revoked. */

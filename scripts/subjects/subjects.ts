@@ -3,9 +3,9 @@
  * The test files in `e2e/NAME/` belong to the subject NAME. `npm run test:all -- --list` prints
  * this manifest with the recorded results.
  */
-import { readSessions } from '../scripts/checks/readmes.ts'
-import { PACKAGE_NAMES, packagePath } from '../test-support/package-paths.ts'
-import type { SystemName } from './kvm/systems.ts'
+import { readSessions } from '../checks/readmes.ts'
+import { PACKAGE_NAMES, packagePath } from '../../test-support/package-paths.ts'
+import type { SystemName } from '../../e2e/kvm/systems.ts'
 import { OWN_COVERAGE } from './own-coverage.ts'
 import {
   exitCode,

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { runTool } from '../../test-support/system.ts'
-import { pack, published } from '../release/tarballs.ts'
+import { pack, published } from './tarballs.ts'
 
 /** The default time limit of a program. The programs are small. */
 const PROGRAM_TIMEOUT_MS = 60_000

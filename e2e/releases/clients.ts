@@ -12,7 +12,7 @@ import { promisify } from 'node:util'
 import { carryOut } from '../../components/drills/src/node-client.ts'
 import { qemuIo } from '../../packages/node/test/volumes-kit.ts'
 import { ROUTER, shell, VpnDevice } from '../../e2e/support/vpn-device.ts'
-import { addressOf, CLIENT_ADDRESS, DIRECTORY, eventually } from './released-network.ts'
+import { addressOf, CLIENT_ADDRESS, DIRECTORY, eventually } from '../support/released-network.ts'
 
 const ETCD_PORT = 2379
 const PAGE_PORT = 7751
