@@ -203,6 +203,12 @@ export default {
       { path: '^(?:e2e|scripts)/' },
     ),
     rule(
+      'e2e-and-scripts-apart',
+      'Code that both need belongs in test-support/.',
+      { path: '^(e2e|scripts|test-support)/' },
+      { path: '^(?:e2e|scripts)/', pathNot: '^$1/' },
+    ),
+    rule(
       'src-not-to-test',
       'Sources do not know their tests.',
       { path: `${TOP}/[^/]+/src/` },
@@ -242,7 +248,7 @@ export default {
     tsPreCompilationDeps: true,
     combinedDependencies: false,
     doNotFollow: { path: 'node_modules' },
-    exclude: { path: '(^|/)(?:dist|build)/' },
+    exclude: { path: '(?:^|/)dist/|(?<!^scripts/)(?<=^|/)build/' },
     tsConfig: { fileName: 'tsconfig.check.json' },
     enhancedResolveOptions: {
       conditionNames: ['@mycelium/source', 'import', 'types', 'default'],

@@ -380,8 +380,7 @@ function commandOf(tool: string, broken: readonly string[]): string {
   if (tool === 'test') return 'vitest run packages/ram/test/broken.spec.ts'
   const script = scripts[tool] ?? `no script is called ${tool}`
   const files = broken.join(' ')
-  if (tool === 'check:layers')
-    return script.replace(/ packages components$/, ` --max-depth 1 ${files}`)
+  if (tool === 'check:layers') return script.replace(/ packages .*$/, ` --max-depth 1 ${files}`)
   if (tool === 'check:lint') return script.replace(/ [.]$/, ` --format unix ${files}`)
   return tool === 'check:format' ? script.replace(/ [.]$/, ` ${files}`) : script
 }

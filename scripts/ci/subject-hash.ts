@@ -19,7 +19,8 @@ const PATH = /(?<=['"`]|\}\/)[\w./-]+[.]\w+(?=['"`])/g
 /** The hash follows paths into these files, but not further. Only named packages count. */
 const PRODUCT_SOURCE = /^(?:packages|components)\/[^/]+\/src\//
 /** A hash includes only its own entry of the manifest, and never the results. */
-const NEVER_HASHED = ['scripts/subjects/subjects.ts', 'e2e/results.json']
+const NEVER_HASHED =
+  /^(?:scripts\/subjects\/(?:always|guests|network|repository|subjects)[.]ts|e2e\/results[.]json)$/
 
 const git = (...args: readonly string[]): string =>
   execFileSync('git', args, { cwd: root, encoding: 'utf8', maxBuffer: Infinity })
@@ -30,7 +31,7 @@ export class Sources {
   readonly #files = new Set(
     git('ls-files', '-z', '--cached', '--others', '--exclude-standard')
       .split('\0')
-      .filter((file) => file !== '' && !NEVER_HASHED.includes(file))
+      .filter((file) => file !== '' && !NEVER_HASHED.test(file))
       .filter((file) => existsSync(join(root, file))),
   )
   readonly #digests = new Map<string, string>()

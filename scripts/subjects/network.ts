@@ -1,0 +1,228 @@
+/**
+ * The subjects that test a network of nodes: its members, state, links, volumes and maintenance.
+ */
+import { exitCode, type Subject, systemTests, tap } from './subject.ts'
+
+export const NETWORK_SUBJECTS: readonly Subject[] = [
+  {
+    name: 'access',
+    packages: ['access', 'lan', 'vms'],
+    needs: ['root', 'qemu'],
+    tests: systemTests('access'),
+    short: { covers: 'logins, keys and the CA, and every command with every role' },
+    long: { covers: 'every role by SSH, and a laptop that deploys within its quota' },
+  },
+  {
+    name: 'backup',
+    packages: ['backup', 'places', 'storage'],
+    needs: ['places'],
+    tests: systemTests('backup'),
+    short: { covers: "snapshots and backups of volumes, with Debian's restic and Apache" },
+    long: {
+      covers: 'a kill at each step, each kind of damage, MinIO and a recent restic',
+      needs: ['place-servers'],
+    },
+  },
+  {
+    name: 'bridge',
+    packages: ['bridge', 'gateway'],
+    needs: ['root', 'qemu', 'places'],
+    tests: systemTests('bridge'),
+    short: { covers: 'a bridge between two networks, through one death' },
+    long: { covers: 'deaths on both sides, an exported project, and floods' },
+  },
+  {
+    name: 'bridge-backups',
+    packages: ['bridge', 'backup'],
+    needs: ['root', 'places'],
+    short: { covers: 'backups across a bridge: the limit, a refused deletion, one lost machine' },
+    long: { covers: 'both directions, a prune, new keys, and two lost machines' },
+  },
+  {
+    name: 'ceph',
+    packages: ['ceph', 'storage'],
+    needs: ['root', 'qemu', 'ceph'],
+    tests: systemTests('ceph'),
+    short: { covers: 'volumes on a real Ceph: a frozen owner, a full pool and moves' },
+    long: {
+      covers: 'an unreachable cluster, killed moves, and PostgreSQL through a power failure',
+    },
+  },
+  {
+    name: 'components',
+    packages: ['management', 'node'],
+    needs: [],
+    short: { covers: 'signed components that a network distributes' },
+    long: { covers: 'a component that crashes daemons, and a death during a try' },
+  },
+  {
+    name: 'consensus',
+    packages: ['consensus', 'tasks'],
+    needs: [],
+    tests: systemTests('consensus', 'tasks'),
+    short: { covers: 'decisions and verified tasks with Byzantine nodes' },
+    long: { covers: 'restored and damaged vote directories' },
+  },
+  {
+    name: 'doctor',
+    packages: ['drills', 'node'],
+    needs: ['root', 'qemu'],
+    tests: systemTests('drills'),
+    short: { covers: '`doctor`, its report without guests, and the parts of the drills' },
+    long: { covers: 'a report with all measurements, and a silent package server' },
+  },
+  {
+    name: 'etcd',
+    packages: ['etcd', 'grpc', 'spores'],
+    needs: ['root', 'stock-programs'],
+    tests: systemTests('etcd'),
+    short: { covers: "the etcd API beside a real etcd, and under Kubernetes' API server" },
+    long: { covers: 'its history under kills and partitions', steps: [exitCode('etcd-faults')] },
+  },
+  {
+    name: 'health',
+    packages: ['events', 'traces', 'drills', 'node', 'management'],
+    needs: ['root'],
+    short: { covers: '`drill health`, the history, alerts and traces' },
+    long: { covers: 'more trials of the drill' },
+  },
+  {
+    name: 'kubernetes',
+    packages: ['kubernetes', 'cni', 'csi', 'etcd', 'compose'],
+    needs: ['root', 'qemu', 'pods', 'stock-programs'],
+    reads: ['docs/how-to/move-to-kubernetes.md'],
+    short: { covers: 'a cluster of three machines through a power failure', isExclusive: true },
+    long: {
+      covers: 'a recovery after all machines are lost, 1,000 services, and moving a project',
+      isExclusive: true,
+    },
+  },
+  {
+    name: 'links',
+    packages: ['rhizomorph', 'fabric'],
+    needs: ['root'],
+    tests: systemTests('rhizomorph', 'fabric'),
+    short: { covers: 'links between daemons, `drill network`, and rented servers with firewalls' },
+    long: { covers: 'five nodes, and more steps on rented servers' },
+  },
+  {
+    name: 'maintenance',
+    packages: ['management', 'lan', 'vms', 'drills'],
+    needs: ['root', 'qemu'],
+    short: { covers: 'drains, reboots, `shutdown` and placement without guests' },
+    long: {
+      covers: 'drains and `shutdown` under guests, and `drill upgrade`',
+      steps: [exitCode('mycelium', 'drill', 'upgrade')],
+    },
+  },
+  {
+    name: 'membership',
+    packages: ['identity', 'fabric', 'spores', 'node', 'membership'],
+    needs: ['root'],
+    tests: systemTests('identity'),
+    short: { covers: 'joins, names, node types, key rotation and revocation' },
+    long: { covers: 'a missed key rotation without a witness' },
+  },
+  {
+    name: 'node',
+    packages: ['node', 'management', 'membership', 'setup', 'access', 'events', 'page', 'spores'],
+    needs: ['root', 'qemu'],
+    tests: systemTests('node', 'component', 'interface'),
+    short: { covers: "the daemon's start, its commands and their errors" },
+    long: { covers: 'a clock skew between members' },
+  },
+  {
+    name: 'pods',
+    packages: ['kubernetes', 'cni', 'csi'],
+    needs: ['root', 'pods', 'stock-programs'],
+    tests: systemTests('kubernetes', 'cni', 'csi'),
+    short: { covers: 'the network and the volumes of pods, and the supervisor of Kubernetes' },
+    long: { covers: 'nothing' },
+  },
+  {
+    name: 'processes',
+    packages: ['processes'],
+    needs: ['root'],
+    tests: systemTests('processes'),
+    short: {
+      covers: 'lock-step processes: a frozen leader, a killed follower, a move, a power cut',
+    },
+    long: { covers: 'both kinds of death in both roles, and an automatic replacement' },
+  },
+  {
+    name: 'shared-state',
+    packages: ['spores', 'raft', 'places', 'disk'],
+    needs: ['root', 'places'],
+    tests: systemTests('spores', 'raft', 'places', 'disk'),
+    // A store's thousand clients share one process, which needs a whole core for their pings.
+    short: {
+      covers: 'the shared state and its witnesses: drills, a frozen disk, and a restore',
+      isExclusive: true,
+    },
+    long: {
+      covers: 'known bugs in the drill, more disk faults, and witnesses on three S3 servers',
+      isExclusive: true,
+      needs: ['place-servers'],
+    },
+  },
+  {
+    name: 'sites',
+    packages: ['spores', 'storage', 'vms', 'events', 'management', 'fabric', 'drills'],
+    needs: ['root', 'qemu'],
+    short: {
+      covers: 'sites and trust domains, 30 s of a lossy link, and a VM whose site is lost',
+      isExclusive: true,
+    },
+    long: {
+      covers: 'half an hour of that link, and a project whose site is lost',
+      isExclusive: true,
+    },
+  },
+  {
+    name: 'systemd',
+    packages: ['node', 'management', 'setup'],
+    needs: ['root', 'qemu', 'mmdebstrap'],
+    short: {
+      covers: '`up`, `join` and `witness add` under systemd on stock Debian 12',
+      steps: [tap('systemd-guest', 'setup')],
+    },
+    long: { covers: 'all parts of e2e/systemd/test.ts', steps: [tap('systemd-guest')] },
+  },
+  {
+    name: 'tasks',
+    packages: ['tasks', 'processes', 'names'],
+    needs: ['root'],
+    short: { covers: 'WASI tasks by HTTP, and `task map` on three workers through a pulled plug' },
+    long: {
+      covers: 'a container with and without a grant, and a module and an input of 256 MiB',
+      needs: ['qemu', 'curl'],
+    },
+  },
+  {
+    name: 'upgrade',
+    packages: ['management', 'node'],
+    needs: [],
+    short: { covers: 'upgrades, and settings that are rolled over a network' },
+    long: { covers: 'further restarts and steps' },
+  },
+  {
+    name: 'volume-faults',
+    packages: ['storage', 'drills'],
+    needs: ['root', 'qemu'],
+    short: { covers: '`drill volume` with a frozen owner, and a frozen disk', isExclusive: true },
+    long: {
+      covers: 'every fault and power cuts under fio, ext4 and SQLite, also on Ceph',
+      steps: [exitCode('storage-faults')],
+      needs: ['ceph'],
+      isExclusive: true,
+    },
+  },
+  {
+    name: 'volumes',
+    packages: ['storage', 'nbd', 'volume', 'disk'],
+    needs: ['root', 'qemu'],
+    tests: systemTests('storage', 'nbd', 'volume'),
+    short: { covers: 'replicated volumes, their commands and mounts' },
+    long: { covers: 'power cuts under fio and plain files' },
+  },
+]
