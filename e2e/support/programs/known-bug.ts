@@ -4,7 +4,7 @@ import { registerHooks } from 'node:module'
 const BUGS = [
   {
     name: 'a vote that another holds is taken after a time',
-    file: 'spores/src/core/lent-vote.ts',
+    file: 'spores/src/core/witness/witness-vote.ts',
     right: 'holder === undefined && sight.isAlone',
     wrong: 'sight.isAlone',
   },

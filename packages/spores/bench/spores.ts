@@ -19,7 +19,7 @@ import {
   patiently,
   RegistryNetwork,
   type RegistryNode,
-} from '../test/registry-network.ts'
+} from '../test/discovery/registry-network.ts'
 
 const NODES = 100
 const SERVICES = 1_000

@@ -6,9 +6,9 @@ import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { Host } from '@mycelium/simulator'
 import type { LeaderSource } from '../src/client/ports.ts'
 import { WakeTimer } from '../src/client/wake-timer.ts'
-import { ClientSession, type CopyOutcome } from '../src/core/client-session.ts'
-import { LeaderSearch } from '../src/core/leader-search.ts'
-import type { Operation, PrimaryAnswer, PrimaryRequest } from '../src/core/model.ts'
+import { ClientSession, type CopyOutcome } from '../src/core/client/client-session.ts'
+import { LeaderSearch } from '../src/core/client/leader-search.ts'
+import type { Operation, PrimaryAnswer, PrimaryRequest } from '../src/core/protocol/model.ts'
 import {
   type Asking,
   type Call,

@@ -5,14 +5,14 @@ import {
   type CopyOutcome,
   isSurelyRefused,
   newTicket,
-} from '../src/core/client-session.ts'
+} from '../src/core/client/client-session.ts'
 import type {
   Operation,
   OperationResult,
   PrimaryAnswer,
   PrimaryFailure,
   PrimaryRequest,
-} from '../src/core/model.ts'
+} from '../src/core/protocol/model.ts'
 
 /** Describes the attempt that got a response. */
 export interface CopyInfo {

@@ -1,7 +1,7 @@
 /** A machine that uses the shared state, with one caller, one lease link and several users. */
 import type { NodeId } from '@mycelium/interface'
 import type { Coverage, Host } from '@mycelium/simulator'
-import { LeaderLink } from '../src/client/leader-link.ts'
+import { LeaderLink } from '../src/leases/leader-link.ts'
 import { SimCaller } from './caller.ts'
 import { CounterClient } from './counter-client.ts'
 import { decodeFrame } from './frames.ts'

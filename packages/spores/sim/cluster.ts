@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { type Entry, type Membership, MemoryStorage, type Snapshot } from '@mycelium/raft'
 import { createDisk } from '@mycelium/simulator'
 import type { SimulatedDisk, SimulatedProcess, World } from '@mycelium/simulator'
-import { nodeOf } from '../src/core/leader-membership.ts'
-import { PrimaryState } from '../src/core/primary-state.ts'
-import { generationOf, newGroupName } from '../src/group.ts'
+import { nodeOf } from '../src/core/membership/leader-membership.ts'
+import { PrimaryState } from '../src/core/state/primary-state.ts'
+import { generationOf, newGroupName } from '../src/group/group.ts'
 import { encodeCommand } from '../src/wire.ts'
 import { ClientHost } from './client-host.ts'
 import { Judge } from './judge.ts'
@@ -111,7 +111,7 @@ export class Cluster {
   }
 
   /**
-   * Mirrors `restoreGroup` in `src/founding.ts`: one machine continues from the given state as the
+   * Mirrors `restoreGroup` in `src/group/founding.ts`: one machine continues from the given state as the
    * only member of a new group.
    */
   restore(machine: ReplicaMachine, data: Uint8Array): void {

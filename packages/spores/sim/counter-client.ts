@@ -1,6 +1,6 @@
 /** Increments a shared counter, and creates counters and other keys with a TTL. */
 import assert from 'node:assert/strict'
-import type { StoreOperation } from '../src/core/extensions/model.ts'
+import type { StoreOperation } from '../src/core/protocol/extensions.ts'
 import { TIMED_PREFIX } from './counter-judge.ts'
 import type { TtlClientDeps } from './ttl-client.ts'
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 import type { Coverage } from '@mycelium/simulator'
-import type { ChangeBatch, Operation, OperationResult } from '../src/core/model.ts'
+import type { ChangeBatch, Operation, OperationResult } from '../src/core/protocol/model.ts'
 import type { TrueHistory } from './true-history.ts'
 import { earliestEndOf } from './ttl-judge.ts'
 

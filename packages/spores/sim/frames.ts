@@ -1,8 +1,8 @@
 /** The messages between simulated machines, each tagged with its purpose. */
 import { decodeMessage, encodeMessage, type Message } from '@mycelium/raft'
 import { ByteReader, ByteWriter } from '@mycelium/raft/core'
-import type { PrimaryAnswer, PrimaryRequest } from '../src/core/model.ts'
-import type { AskedRequest } from '../src/core/primary-server.ts'
+import type { PrimaryAnswer, PrimaryRequest } from '../src/core/protocol/model.ts'
+import type { AskedRequest } from '../src/core/server/primary-server.ts'
 import { decodeAnswers, decodeRequests, encodeAnswers, encodeRequests } from '../src/wire.ts'
 
 export type Frame =

@@ -35,11 +35,11 @@ export interface KnownBug {
     | 'fabric/promotion'
 }
 
-const SERVER = 'spores/src/core/primary-server.ts'
-const LEADER_LEASES = 'spores/src/core/leader-leases.ts'
+const SERVER = 'spores/src/core/server/primary-server.ts'
+const LEADER_LEASES = 'spores/src/core/server/leader-leases.ts'
 const LEASE_TABLE = 'lease/src/core/lease-table.ts'
-const EXTENSIONS = 'spores/src/core/extensions/leader-extensions.ts'
-const SESSIONS = 'spores/src/core/sessions.ts'
+const EXTENSIONS = 'spores/src/core/server/leader-extensions.ts'
+const SESSIONS = 'spores/src/core/state/sessions.ts'
 
 export const KNOWN_BUGS: readonly KnownBug[] = [
   {
@@ -130,14 +130,14 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'a time to live goes on after its end was proposed',
     seed: 142,
-    file: 'spores/src/core/ttl-clocks.ts',
+    file: 'spores/src/core/server/ttl-clocks.ts',
     right: 'if (ttlMs === undefined || this.#ending.has(id)) return false',
     wrong: 'if (ttlMs === undefined) return false',
   },
   {
     name: 'times to live are over at once for a new leader',
     seed: 5,
-    file: 'spores/src/core/ttl-clocks.ts',
+    file: 'spores/src/core/server/ttl-clocks.ts',
     right: 'for (const [id, ttlMs] of leases) this.#endsAt.set(id, now + ttlMs)',
     wrong: 'for (const [id] of leases) this.#endsAt.set(id, now)',
   },
@@ -158,7 +158,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'a poll misses a revision before the next question',
     seed: 2,
-    file: 'spores/src/core/key-value-history.ts',
+    file: 'spores/src/core/state/key-value-history.ts',
     right: 'return { batches, next: this.#revision + 1 }',
     wrong: 'return { batches, next: this.#revision + 2 }',
   },
@@ -179,28 +179,28 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'a member that restarts reads changes that are compacted',
     seed: 5,
-    file: 'spores/src/core/watch-server.ts',
+    file: 'spores/src/core/server/watch-server.ts',
     right: 'first = compactRevision',
     wrong: 'first += 0n',
   },
   {
     name: 'a state that is restored twice makes the same revisions twice',
     seed: 35,
-    file: 'spores/src/core/primary-state.ts',
+    file: 'spores/src/core/state/primary-state.ts',
     right: 'Math.max(revision + 1, generation * REVISIONS_PER_GENERATION)',
     wrong: 'revision + REVISIONS_PER_GENERATION',
   },
   {
     name: 'of two groups of one generation, the greater name wins',
     seed: 1,
-    file: 'spores/src/rival-groups.ts',
+    file: 'spores/src/group/rival-groups.ts',
     right: 'return yields(own, other) ?',
     wrong: 'return other.group > own.group ?',
   },
   {
     name: 'a group that has shrunk to one voter yields to a rival',
     seed: 1,
-    file: 'spores/src/rival-groups.ts',
+    file: 'spores/src/group/rival-groups.ts',
     right: 'if (voter === raft.id) return isSolo',
     wrong: 'if (voter === raft.id) return true',
   },
@@ -223,7 +223,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'an increment removes the TTL of its key',
     seed: 1,
-    file: 'spores/src/core/extensions/plan-operation.ts',
+    file: 'spores/src/core/state/plan-operation.ts',
     right: ': history.expiryOf(key)',
     wrong: ': 0',
     simulation: 'store',
@@ -231,7 +231,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'a snapshot loses the TTLs of keys',
     seed: 2,
-    file: 'spores/src/core/primary-state.ts',
+    file: 'spores/src/core/state/primary-state.ts',
     right: 'restoreExpiries(expiries)',
     wrong: 'restoreExpiries([])',
     simulation: 'store',

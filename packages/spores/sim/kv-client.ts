@@ -1,7 +1,7 @@
 /** Writes and reads registers, several at once, and records its requests and their results. */
 import type { KeyRange, Mutation, Revision, Transaction } from '@mycelium/interface'
 import type { Coverage, Host } from '@mycelium/simulator'
-import type { PrimaryRequest } from '../src/core/model.ts'
+import type { PrimaryRequest } from '../src/core/protocol/model.ts'
 import type { SimCaller } from './caller.ts'
 import { type KvHistory, REGISTERS, REGISTERS_RANGE, type Written } from './kv-history.ts'
 

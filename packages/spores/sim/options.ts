@@ -2,7 +2,7 @@
 import type { Coverage } from '@mycelium/simulator'
 import { chooseSwarm } from '@mycelium/simulator'
 import type { Random } from '@mycelium/interface'
-import type { PrimaryStateInit } from '../src/core/primary-state.ts'
+import type { PrimaryStateInit } from '../src/core/state/primary-state.ts'
 
 export const FEATURES = [
   'loss',

@@ -1,13 +1,13 @@
 /**
- * A machine that can be a replica. It does with callbacks what `src/local-replica.ts` does with
+ * A machine that can be a replica. It does with callbacks what `src/primary/local-replica.ts` does with
  * promises: it opens the newest group on its disk, leaves one that has to give way, and offers
  * itself to the leader.
  */
 import type { NodeId } from '@mycelium/interface'
 import type { Host, SimulatedDisk } from '@mycelium/simulator'
-import type { MembersView } from '../src/core/model.ts'
-import { supersedes } from '../src/group.ts'
-import { judgeMeeting } from '../src/rival-groups.ts'
+import type { MembersView } from '../src/core/protocol/model.ts'
+import { supersedes } from '../src/group/group.ts'
+import { judgeMeeting } from '../src/group/rival-groups.ts'
 import { SimCaller } from './caller.ts'
 import { decodeFrame, encodeFrame } from './frames.ts'
 import type { Judge } from './judge.ts'

@@ -1,5 +1,5 @@
 /**
- * A replica wired from the same parts as `src/replica.ts`. Only scheduling, disk and network are
+ * A replica wired from the same parts as `src/replica/replica.ts`. Only scheduling, disk and network are
  * simulated.
  */
 import type { NodeId } from '@mycelium/interface'
@@ -20,13 +20,17 @@ import {
 import { RaftDriver } from '@mycelium/raft/core'
 import type { Coverage, Host } from '@mycelium/simulator'
 import { QUOTA_BYTES } from '../src/constants.ts'
-import { LeaderExtensions } from '../src/core/extensions/leader-extensions.ts'
-import { type GroupStatus, LeaderMembership, nodeOf } from '../src/core/leader-membership.ts'
-import type { CommandResult, PrimaryAnswer } from '../src/core/model.ts'
-import { type AskedRequest, PrimaryServer } from '../src/core/primary-server.ts'
-import { PrimaryState } from '../src/core/primary-state.ts'
-import { LeaseSwitch } from '../src/lease-switch.ts'
-import type { OwnGroup } from '../src/rival-groups.ts'
+import { LeaderExtensions } from '../src/core/server/leader-extensions.ts'
+import {
+  type GroupStatus,
+  LeaderMembership,
+  nodeOf,
+} from '../src/core/membership/leader-membership.ts'
+import type { CommandResult, PrimaryAnswer } from '../src/core/protocol/model.ts'
+import { type AskedRequest, PrimaryServer } from '../src/core/server/primary-server.ts'
+import { PrimaryState } from '../src/core/state/primary-state.ts'
+import { LeaseSwitch } from '../src/leases/lease-switch.ts'
+import type { OwnGroup } from '../src/group/rival-groups.ts'
 import { encodeCommand } from '../src/wire.ts'
 import { encodeFrame } from './frames.ts'
 import type { Judge } from './judge.ts'

@@ -3,9 +3,9 @@
  */
 import assert from 'node:assert/strict'
 import type { KeyRange, KeyValue, Revision } from '@mycelium/interface'
-import { isInRange } from '../src/core/key-order.ts'
-import type { ChangeBatch } from '../src/core/model.ts'
-import type { PrimaryState } from '../src/core/primary-state.ts'
+import { isInRange } from '../src/core/collections/key-order.ts'
+import type { ChangeBatch } from '../src/core/protocol/model.ts'
+import type { PrimaryState } from '../src/core/state/primary-state.ts'
 
 interface Version {
   readonly since: Revision

@@ -1,7 +1,7 @@
 /** Takes TTL leases, attaches a key to each, renews them for a while, and lets them expire. */
 import { KV_TTL_MS_MIN, type MonotonicMs } from '@mycelium/interface'
 import type { Coverage, Host } from '@mycelium/simulator'
-import type { LeaseId } from '../src/core/model.ts'
+import type { LeaseId } from '../src/core/protocol/model.ts'
 import type { SimCaller } from './caller.ts'
 import type { Judge } from './judge.ts'
 

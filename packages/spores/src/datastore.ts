@@ -21,7 +21,7 @@ import {
   type Pair,
   type Query,
 } from 'interface-datastore'
-import { readPage } from './store/key-pages.ts'
+import { readPage } from './calls/key-pages.ts'
 
 export interface DatastoreOptions {
   /**

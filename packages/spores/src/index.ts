@@ -6,11 +6,11 @@
  *
  * @packageDocumentation
  */
-export { openStore } from './store/open-store.ts'
-export type { BackupCalls, StoreWitness } from './store/store-types.ts'
-export { connectStore } from './store/connect-store.ts'
-export type { ConnectOptions, StoreClient } from './store/store-types.ts'
-export type { Store, StoreOptions } from './store/store-types.ts'
+export { openStore } from './standalone/open-store.ts'
+export type { BackupCalls, StoreWitness } from './standalone/store-types.ts'
+export { connectStore } from './standalone/connect-store.ts'
+export type { ConnectOptions, StoreClient } from './standalone/store-types.ts'
+export type { Store, StoreOptions } from './standalone/store-types.ts'
 export type {
   IncrementOptions,
   JsonCalls,
@@ -23,9 +23,9 @@ export type {
   StoreItem,
   TtlOptions,
   ValueCalls,
-} from './store/key-types.ts'
-export type { StoreCommand, StoreOperation } from './core/extensions/model.ts'
-export type { FencedCalls, FencedLock, FencedWork, FencedWrites } from './fenced-writes.ts'
+} from './calls/key-types.ts'
+export type { StoreCommand, StoreOperation } from './core/protocol/extensions.ts'
+export type { FencedCalls, FencedLock, FencedWork, FencedWrites } from './calls/fenced-writes.ts'
 export type {
   Candidate,
   ChangeBatch,
@@ -42,19 +42,19 @@ export type {
   PrimaryFailure,
   PrimaryRequest,
   SessionId,
-} from './core/model.ts'
-export { PrimaryState, type PrimaryStateInit } from './core/primary-state.ts'
-export type { HistoryLimits } from './core/key-value-history.ts'
-export type { PairLimit, PairStanding, Trouble } from './core/pair-standing.ts'
-export { pairWords } from './core/status-words.ts'
+} from './core/protocol/model.ts'
+export { PrimaryState, type PrimaryStateInit } from './core/state/primary-state.ts'
+export type { HistoryLimits } from './core/state/key-value-history.ts'
+export type { PairLimit, PairStanding, Trouble } from './core/witness/pair-standing.ts'
+export { pairWords } from './core/witness/status-words.ts'
 export type {
   NamedPlace,
   NamedPlace as NamedWitness,
   ThirdDeps,
   ThirdDeps as WitnessDeps,
-} from './witness-types.ts'
-export type { SessionLimits } from './core/sessions.ts'
-export { packBackup, unpackBackup, type BackupHead } from './backup.ts'
+} from './witness/witness-types.ts'
+export type { SessionLimits } from './core/state/sessions.ts'
+export { packBackup, unpackBackup, type BackupHead } from './group/backup.ts'
 export type { FoundInstance, Presence, Tier } from './core/discovery/authority.ts'
 export type { HealthCheck } from './core/discovery/health-check.ts'
 export { createDiscovery } from './discovery/discovery.ts'
@@ -67,12 +67,12 @@ export type {
 export { findServiceBySeed, type SeededService } from './discovery/find-by-seed.ts'
 export type { LocalInstance, Registration } from './discovery/local-instances.ts'
 export { createPrimaryClient } from './client/primary-client.ts'
-export { createPrimaryLeases } from './client/primary-leases.ts'
+export { createPrimaryLeases } from './leases/primary-leases.ts'
 export type {
   PrimaryLeases,
   PrimaryLeasesDeps,
   PrimaryLeasesInit,
-} from './client/primary-leases.ts'
+} from './leases/primary-leases.ts'
 export type {
   LeaderRequest,
   LeaderSource,
@@ -93,14 +93,14 @@ export {
   PLACEMENT_PREFIX,
   SERVICES_PREFIX,
 } from './constants.ts'
-export type { WritePolicy } from './core/primary-server.ts'
-export { type FactSource, FactsMirror, type FactsMirrorDeps } from './facts-mirror.ts'
-export { foundGroup, type FoundInit, readOwnState, restoreGroup } from './founding.ts'
-export { type GroupName, newGeneration } from './group.ts'
-export { LeaseLoop } from './lease-loop.ts'
+export type { WritePolicy } from './core/server/primary-server.ts'
+export { type FactSource, FactsMirror, type FactsMirrorDeps } from './records/facts-mirror.ts'
+export { foundGroup, type FoundInit, readOwnState, restoreGroup } from './group/founding.ts'
+export { type GroupName, newGeneration } from './group/group.ts'
+export { LeaseLoop } from './leases/lease-loopback.ts'
 export { Mirror, type MirrorDeps, type MirrorInit, readPrefix } from '@mycelium/interface/mirror'
-export { createPrimary, createPrimary as createSharedState } from './primary.ts'
-export type { KeySpace, SpaceListener, SpaceReadOptions } from './key-spaces.ts'
+export { createPrimary, createPrimary as createSharedState } from './primary/primary.ts'
+export type { KeySpace, SpaceListener, SpaceReadOptions } from './primary/key-spaces.ts'
 export type {
   SpaceChange,
   SpaceCompare,
@@ -115,20 +115,20 @@ export type {
   StepResult,
 } from './core/spaces/model.ts'
 export { isInSpaceRange } from './core/spaces/space.ts'
-export type { PrimaryDeps, PrimaryInit } from './primary-init.ts'
-export type { Primary, WithKeySpaces } from './primary.ts'
-export type { ProbeElections, WatchMachine } from './peer-probes.ts'
-export type { ReadyOptions } from './primary-types.ts'
-export type { RivalGroup } from './rival-groups.ts'
-export type { PrimaryStatus } from './primary-status.ts'
+export type { PrimaryDeps, PrimaryInit } from './primary/primary-init.ts'
+export type { Primary, WithKeySpaces } from './primary/primary.ts'
+export type { ProbeElections, WatchMachine } from './replica/peer-probes.ts'
+export type { ReadyOptions } from './primary/primary-types.ts'
+export type { RivalGroup } from './group/rival-groups.ts'
+export type { PrimaryStatus } from './primary/primary-status.ts'
 export {
   putRecord,
   readRecord,
   type RecordPlace,
   type SignedRecord,
   signRecord,
-} from './records.ts'
-export { Registry } from './registry.ts'
+} from './records/records.ts'
+export { Registry } from './discovery/registry.ts'
 export type {
   KnownNode,
   KnownService,
@@ -137,8 +137,8 @@ export type {
   RegistryInit,
   ServiceDetails,
   ServiceRecord,
-} from './registry.ts'
-export type { HeldLock, LockOptions, LockWork } from './lock.ts'
+} from './discovery/registry.ts'
+export type { HeldLock, LockOptions, LockWork } from './calls/lock.ts'
 export type { SeedContent, SeedState } from './core/discovery/seed-plan.ts'
 export { SeedFiles, type SeedFilesDeps } from './discovery/seed-files.ts'
 export { KeyFiles, type KeyFilesDeps } from './discovery/key-files.ts'
@@ -155,10 +155,15 @@ export type {
 export type { SeedFile } from './discovery/seed-wire.ts'
 export { readServiceSeed } from './discovery/service-seed.ts'
 export type { ServiceSeed, ServiceSeedDeps } from './discovery/service-seed.ts'
-export { createSimpleCalls } from './simple-calls.ts'
-export type { PutOptions, SimpleCalls, SimpleCallsDeps } from './simple-calls.ts'
+export { createSimpleCalls } from './calls/simple-calls.ts'
+export type { PutOptions, SimpleCalls, SimpleCallsDeps } from './calls/simple-calls.ts'
 export { createPrimaryTransports, type TransportSource } from './transports.ts'
-export { createWritePolicy, factKey, OPEN_POLICY, type WritePolicyDeps } from './write-policy.ts'
+export {
+  createWritePolicy,
+  factKey,
+  OPEN_POLICY,
+  type WritePolicyDeps,
+} from './records/write-policy.ts'
 export {
   BackupDamagedError,
   CounterError,

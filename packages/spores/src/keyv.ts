@@ -4,8 +4,8 @@
  * @packageDocumentation
  */
 import { checkOptions, checkType } from '@mycelium/interface/arguments'
-import { KEY_TTL_MS_MAX } from './core/extensions/model.ts'
-import type { KeyCalls } from './store/key-types.ts'
+import { KEY_TTL_MS_MAX } from './core/protocol/extensions.ts'
+import type { KeyCalls } from './calls/key-types.ts'
 
 export interface KeyvAdapterOptions {
   /**

@@ -14,10 +14,15 @@ import {
   REQUESTS_MAX,
   SPACE_CHANGE_BYTES_MAX,
 } from './constants.ts'
-import { NAME_BOUNDS, readAnswer, readNode, writeAnswer } from './core/answer-codec.ts'
-import { QUOTA_BYTES_MAX } from './core/extensions/model.ts'
-import type { Candidate, Command, PrimaryAnswer, PrimaryRequest } from './core/model.ts'
-import { readOperation, readRange, writeOperation, writeRange } from './core/operation-codec.ts'
+import { NAME_BOUNDS, readAnswer, readNode, writeAnswer } from './core/protocol/response-codec.ts'
+import { QUOTA_BYTES_MAX } from './core/protocol/extensions.ts'
+import type { Candidate, Command, PrimaryAnswer, PrimaryRequest } from './core/protocol/model.ts'
+import {
+  readOperation,
+  readRange,
+  writeOperation,
+  writeRange,
+} from './core/protocol/operation-codec.ts'
 import { readSigned, SPACE_NAME_BOUNDS, writeSigned } from './core/spaces/change-codec.ts'
 import { SporesWireError } from './errors.ts'
 

@@ -3,7 +3,7 @@ import { VALUE_BYTES_MAX } from '@mycelium/interface'
 import { Key } from 'interface-datastore'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
 import { createDatastore } from '../src/datastore.ts'
-import { CALLERS, collect, useSharedStore } from './store/shared-store.ts'
+import { CALLERS, collect, useSharedStore } from './standalone/shared-store.ts'
 
 const hooks = registerHooks({
   resolve: (specifier, context, next) =>

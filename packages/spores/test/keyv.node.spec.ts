@@ -3,7 +3,7 @@ import Keyv from 'keyv'
 import * as vitest from 'vitest'
 import { describe, expect, test } from 'vitest'
 import { createKeyvAdapter } from '../src/keyv.ts'
-import { CALLERS, collect, useSharedStore } from './store/shared-store.ts'
+import { CALLERS, collect, useSharedStore } from './standalone/shared-store.ts'
 
 const storeOf = useSharedStore()
 

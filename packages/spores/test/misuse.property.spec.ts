@@ -15,7 +15,7 @@ import { test } from 'vitest'
 import * as library from '../src/index.ts'
 import { createNodeKit, type Node } from './node-kit.ts'
 import { crypto, networkOf, signingNode } from './signers.ts'
-import { createStoreKit } from './store/store-kit.ts'
+import { createStoreKit } from './standalone/store-kit.ts'
 
 const { id: self, signer } = signingNode(1)
 const network = networkOf(1)

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { NodeId } from '@mycelium/interface'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { nodeRecordOf, RegistryNetwork } from './registry-network.ts'
+import { nodeRecordOf, RegistryNetwork } from './discovery/registry-network.ts'
 
 const NODES = 30
 const SERVICES = 100

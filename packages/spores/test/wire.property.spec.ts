@@ -13,7 +13,7 @@ import {
 } from '../src/index.ts'
 import { commandBytesOf } from '../src/wire.ts'
 import { answer, command, request } from './arbitrary.ts'
-import { NODE } from './core/state-kit.ts'
+import { NODE } from './core/state/state-kit.ts'
 
 const RUNS = 500
 

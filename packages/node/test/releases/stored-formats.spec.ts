@@ -48,7 +48,7 @@ const NUMBERED = {
   'site-record': 'compose/src/component/https/store.ts',
   'snapshot-catalog': 'volume/src/snapshots/catalog.ts',
   'ssh-record': 'ssh/src/component/store.ts',
-  'state-snapshot': 'spores/src/core/primary-snapshot.ts',
+  'state-snapshot': 'spores/src/core/state/primary-snapshot.ts',
   'task-grant': 'tasks/src/component/store.ts',
   'vm-costs': 'vms/src/component/costs/store.ts',
   'vm-definition': 'vms/src/component/definition.ts',
@@ -65,8 +65,8 @@ const COUNTED = {
   'decision-kinds': ['consensus/src/component/proposal.ts', 'export type Motion ='],
   'fact-kinds': ['identity/src/core/facts.ts', 'const KINDS ='],
   'key-space-changes': ['spores/src/core/spaces/model.ts', 'export type SpaceChange ='],
-  'state-commands': ['spores/src/core/model.ts', 'export type Command ='],
-  'state-operations': ['spores/src/core/model.ts', 'export type Operation ='],
+  'state-commands': ['spores/src/core/protocol/model.ts', 'export type Command ='],
+  'state-operations': ['spores/src/core/protocol/model.ts', 'export type Operation ='],
 } as const
 /** These add only values that an earlier release would misread, and have no number in the data. */
 const UNNUMBERED = { 'vm-cold-ceiling': 1, 'vm-cpu': 1 }

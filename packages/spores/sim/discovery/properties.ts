@@ -24,7 +24,7 @@ import { isNewerState } from '../../src/core/discovery/state-position.ts'
 import { readEntry, signEntry } from '../../src/discovery/entry-wire.ts'
 import { encodeSeedFile, SeedDecoder } from '../../src/discovery/seed-wire.ts'
 import { signJson } from '../../src/discovery/signed-json.ts'
-import { signRecord } from '../../src/records.ts'
+import { signRecord } from '../../src/records/records.ts'
 import type { Properties } from '../check-properties.ts'
 
 const DAY_MS = 86_400_000

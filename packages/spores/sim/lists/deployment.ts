@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
 import type { RaftStatus } from '@mycelium/raft'
 import type { World } from '@mycelium/simulator'
-import { nodesOf } from '../../src/core/lists/listing.ts'
+import { nodesOf } from '../../src/core/membership/listing.ts'
 import { Judge } from '../pair/judge.ts'
 import { type Life, Member } from './member.ts'
 

@@ -1,8 +1,8 @@
 /** Each bug breaks one rule of the changes of members. */
 import type { KnownBug } from '../known-bugs.ts'
 
-const LISTING = 'spores/src/core/lists/listing.ts'
-const READINESS = 'spores/src/core/lists/readiness.ts'
+const LISTING = 'spores/src/core/membership/listing.ts'
+const READINESS = 'spores/src/core/membership/readiness.ts'
 
 const BUGS: readonly KnownBug[] = [
   {
@@ -29,7 +29,7 @@ const BUGS: readonly KnownBug[] = [
   {
     name: 'a member is removed while a library holds it back',
     seed: 1,
-    file: 'spores/src/core/plan-removals.ts',
+    file: 'spores/src/core/membership/plan-removals.ts',
     right: '{ staying, released }: Listing',
     wrong: '{ staying, leaving: released }: Listing',
   },

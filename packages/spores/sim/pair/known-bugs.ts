@@ -1,8 +1,8 @@
 /** Each bug breaks one rule of the witness voter. */
 import type { KnownBug } from '../known-bugs.ts'
 
-const VOTE = 'spores/src/core/lent-vote.ts'
-const SEAT = 'spores/src/witness/seat.ts'
+const VOTE = 'spores/src/core/witness/witness-vote.ts'
+const SEAT = 'spores/src/witness/witness-voter.ts'
 const FOLDER = 'spores/src/witness/record-folder.ts'
 const VOTERS = 'spores/src/witness/witness-voters.ts'
 

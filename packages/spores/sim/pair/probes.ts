@@ -1,7 +1,7 @@
 /** Simulates one run's probes of other machines, which a paused process still answers. */
 import type { NodeId } from '@mycelium/interface'
 import type { Host } from '@mycelium/simulator'
-import type { WatchMachine } from '../../src/peer-probes.ts'
+import type { WatchMachine } from '../../src/replica/peer-probes.ts'
 
 /** The interval between probes, as in `@mycelium/rhizomorph`. */
 const PROBE_MS = 40

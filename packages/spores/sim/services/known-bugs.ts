@@ -21,10 +21,10 @@ const BUGS: readonly (readonly [name: string, file: string, right: string, wrong
     'this.#written.get(key)?.text === text',
     'false',
   ],
-  ['a forged record is not counted', 'registry.ts', 'this.#droppedCount++', ''],
+  ['a forged record is not counted', 'discovery/registry.ts', 'this.#droppedCount++', ''],
   [
     'a record is accepted under another key',
-    'registry.ts',
+    'discovery/registry.ts',
     'const place = { network: this.#init.network, key }',
     "const place = { network: this.#init.network, key: key.replace('forged', 'i0') }",
   ],

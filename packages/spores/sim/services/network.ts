@@ -9,7 +9,7 @@ import {
   type MemoryTransports,
 } from '@mycelium/interface/testing'
 import type { World } from '@mycelium/simulator'
-import type { MembersView } from '../../src/core/model.ts'
+import type { MembersView } from '../../src/core/protocol/model.ts'
 import type { Discovery, Service } from '../../src/discovery/discovery-types.ts'
 import { createDiscovery } from '../../src/discovery/discovery.ts'
 

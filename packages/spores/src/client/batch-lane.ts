@@ -12,8 +12,8 @@ import {
   LEADER_SILENT_MS,
   REQUESTS_MAX,
 } from '../constants.ts'
-import { GrowingPause } from '../core/growing-pause.ts'
-import type { PrimaryAnswer, PrimaryRequest } from '../core/model.ts'
+import { GrowingPause } from '../core/client/backoff.ts'
+import type { PrimaryAnswer, PrimaryRequest } from '../core/protocol/model.ts'
 import type { Call, CallOwner } from './call.ts'
 
 /** The bytes reserved for a message's framing. */

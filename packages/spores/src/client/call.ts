@@ -10,8 +10,13 @@ import {
   isSurelyRefused,
   newTicket,
   type Ticket,
-} from '../core/client-session.ts'
-import type { Operation, OperationResult, PrimaryAnswer, PrimaryRequest } from '../core/model.ts'
+} from '../core/client/client-session.ts'
+import type {
+  Operation,
+  OperationResult,
+  PrimaryAnswer,
+  PrimaryRequest,
+} from '../core/protocol/model.ts'
 import { failureError } from './failures.ts'
 
 /** The queue or batch that holds a call. It is notified when the call settles. */

@@ -26,7 +26,7 @@ import {
   type Shape,
   warnOnce,
 } from '@mycelium/interface/arguments'
-import type { MembersChange } from '../core/model.ts'
+import type { MembersChange } from '../core/protocol/model.ts'
 
 export const READ_OPTIONS: Shape<ReadOptions> = {
   ...ABORT_OPTIONS,

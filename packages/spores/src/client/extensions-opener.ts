@@ -11,7 +11,7 @@ import {
 } from '@mycelium/interface'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import { ASK_TIMEOUT_MS, CALL_TIMEOUT_MS, PAUSE_MS_MIN, PAUSE_SHARE } from '../constants.ts'
-import type { PrimaryAnswer, PrimaryRequest } from '../core/model.ts'
+import type { PrimaryAnswer, PrimaryRequest } from '../core/protocol/model.ts'
 import { MixedVersionsError, SporesWireError } from '../errors.ts'
 import { reasonOf } from './failures.ts'
 import type { GroupCaller } from './group-caller.ts'

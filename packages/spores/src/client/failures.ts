@@ -11,7 +11,12 @@ import {
   type Revision,
 } from '@mycelium/interface'
 import { REVISION_BYTES_MAX } from '../constants.ts'
-import type { Operation, OperationRefusal, PrimaryAnswer, PrimaryFailure } from '../core/model.ts'
+import type {
+  Operation,
+  OperationRefusal,
+  PrimaryAnswer,
+  PrimaryFailure,
+} from '../core/protocol/model.ts'
 import { CounterError } from '../errors.ts'
 
 /** @param revision - the revision that the request named, or 0n for none */

@@ -12,10 +12,15 @@ import {
   MESSAGE_BYTES_MAX,
   PAUSE_MS_MAX,
 } from '../constants.ts'
-import { ClientSession } from '../core/client-session.ts'
-import { GrowingPause } from '../core/growing-pause.ts'
-import { MemberChoice } from '../core/member-choice.ts'
-import type { Operation, OperationResult, PrimaryAnswer, PrimaryRequest } from '../core/model.ts'
+import { ClientSession } from '../core/client/client-session.ts'
+import { GrowingPause } from '../core/client/backoff.ts'
+import { MemberChoice } from '../core/client/member-choice.ts'
+import type {
+  Operation,
+  OperationResult,
+  PrimaryAnswer,
+  PrimaryRequest,
+} from '../core/protocol/model.ts'
 import { decodeAnswers, encodeRequests } from '../wire.ts'
 import { BatchLane, type LanePorts } from './batch-lane.ts'
 import { type Call, Execution, IdempotentCall, type IdempotentCallInit } from './call.ts'

@@ -1,6 +1,6 @@
 import type { Clock, MonotonicMs, NodeId, Random } from '@mycelium/interface'
 import { ASK_TIMEOUT_MS } from '../constants.ts'
-import { LeaderSearch } from '../core/leader-search.ts'
+import { LeaderSearch } from '../core/client/leader-search.ts'
 
 /** What a replica reports about its group. */
 export interface GroupNews {

@@ -8,7 +8,7 @@ import type {
   NodeId,
   Random,
 } from '@mycelium/interface'
-import type { PrimaryAnswer, PrimaryRequest } from '../core/model.ts'
+import type { PrimaryAnswer, PrimaryRequest } from '../core/protocol/model.ts'
 
 /** The transport of the `primary` protocol, as clients use it. */
 export type PrimaryTransport = Pick<

@@ -18,8 +18,13 @@ import {
 import { ABORT_OPTIONS, checkFactory, checkType, givenOptions } from '@mycelium/interface/arguments'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import { MEMBER_NAME_BYTES_MAX, POLLS_UNDER_WAY, WATCHES_MAX } from '../constants.ts'
-import { isStoreOperation } from '../core/extensions/model.ts'
-import type { Operation, OperationResult, PrimaryAnswer, PrimaryRequest } from '../core/model.ts'
+import { isStoreOperation } from '../core/protocol/extensions.ts'
+import type {
+  Operation,
+  OperationResult,
+  PrimaryAnswer,
+  PrimaryRequest,
+} from '../core/protocol/model.ts'
 import {
   checkKey,
   checkKeyRange,

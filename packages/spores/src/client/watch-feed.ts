@@ -6,7 +6,7 @@ import {
   type WatchBatch,
 } from '@mycelium/interface'
 import { WATCH_BURST_BATCHES, WATCH_UNREAD_BYTES_MAX } from '../constants.ts'
-import type { ChangeBatch } from '../core/model.ts'
+import type { ChangeBatch } from '../core/protocol/model.ts'
 
 /** The changes to a range. */
 export interface Changes {

@@ -8,9 +8,9 @@ import {
   type Revision,
 } from '@mycelium/interface'
 import { POLL_EVERY_MS, POLL_GRACE_MS, POLL_WAIT_MS } from '../constants.ts'
-import { GrowingPause } from '../core/growing-pause.ts'
-import { MemberChoice } from '../core/member-choice.ts'
-import type { PrimaryAnswer } from '../core/model.ts'
+import { GrowingPause } from '../core/client/backoff.ts'
+import { MemberChoice } from '../core/client/member-choice.ts'
+import type { PrimaryAnswer } from '../core/protocol/model.ts'
 import { failureError } from './failures.ts'
 import type { GroupCaller } from './group-caller.ts'
 import type { PollSlots } from './poll-slots.ts'

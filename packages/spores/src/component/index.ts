@@ -1,34 +1,34 @@
 /** The components that add this package to a node. They need the optional peer dependencies. */
-export { KEY_BYTES_MAX } from './cli/key-text.ts'
-export { BACKUP_BYTES_MAX, VALUE_BYTES_MAX } from './cli/kv-limits.ts'
-export { primaryStatus, STATE_COMMANDS, type StateStatus } from './commands.ts'
-export { stateComponent } from './component.ts'
-export { LEASE_MESSAGE_BYTES_MAX } from './constants.ts'
+export { KEY_BYTES_MAX } from './state/cli/key-text.ts'
+export { BACKUP_BYTES_MAX, VALUE_BYTES_MAX } from './state/cli/kv-limits.ts'
+export { primaryStatus, STATE_COMMANDS, type StateStatus } from './state/commands.ts'
+export { stateComponent } from './state/component.ts'
+export { LEASE_MESSAGE_BYTES_MAX } from './state/constants.ts'
 export { PEERS_MAX } from './gossip/settings.ts'
 export { gossipComponent } from './gossip/component.ts'
 export type { WithGossip } from './gossip/running.ts'
-export { keepsState } from './known-replicas.ts'
-export { LeaseListener } from './lease-listener.ts'
+export { keepsState } from './state/known-replicas.ts'
+export { LeaseListener } from './state/lease-listener.ts'
 export { NAME_COMMANDS } from './names/commands.ts'
 export { namesComponent } from './names/component.ts'
 export { NODE_TYPE_COMMANDS } from './node-types/commands.ts'
 export { nodeTypesComponent } from './node-types/component.ts'
 export { PLACE_COMMANDS } from './witness/commands.ts'
 export { placesComponent } from './witness/component.ts'
-export { primaryFolder } from './primary-folder.ts'
+export { primaryFolder } from './state/primary-folder.ts'
 export { seedsComponent } from './seeds/component.ts'
-export type { PrimaryState } from './running.ts'
+export type { PrimaryState } from './state/running.ts'
 export { SERVICE_COMMANDS } from './services/commands.ts'
 export { servicesComponent } from './services/component.ts'
 export { sitesComponent } from './sites/component.ts'
-export { explained } from './state-trouble.ts'
-export { PRIMARY_SERVICE } from './service.ts'
+export { explained } from './state/state-trouble.ts'
+export { PRIMARY_SERVICE } from './state/service.ts'
 
 // Earlier releases used this name.
 export {
   /** @deprecated Use `LeaseListener`. */
   LeaseListener as LeaseDoor,
-} from './lease-listener.ts'
+} from './state/lease-listener.ts'
 
 // Earlier releases had the stores here.
 export {

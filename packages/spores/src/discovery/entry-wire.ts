@@ -16,7 +16,7 @@ import {
 } from '../core/discovery/entry.ts'
 import { checkType } from '@mycelium/interface/arguments'
 import { SporesRecordError } from '../errors.ts'
-import { readRecord, signRecord } from '../records.ts'
+import { readRecord, signRecord } from '../records/records.ts'
 
 /** The key that entries are signed for, so that no other record can pass as an entry. */
 const KEY = 'entry'

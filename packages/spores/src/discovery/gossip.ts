@@ -15,7 +15,7 @@ import {
   type NodeState,
 } from '../core/discovery/gossip-model.ts'
 import { SporesRecordError } from '../errors.ts'
-import { FOREIGN } from '../records.ts'
+import { FOREIGN } from '../records/records.ts'
 import { readEntry, signEntry } from './entry-wire.ts'
 import { decodeGossip, encodeGossip } from './gossip-wire.ts'
 

@@ -3,7 +3,7 @@ import type { Clock, Logger, UnixMs } from '@mycelium/interface'
 import { Serial } from '@mycelium/interface/serial'
 import { pause } from '@mycelium/interface/system'
 import type { InstanceEntry } from '../core/discovery/entry.ts'
-import type { KnownService, Registry } from '../registry.ts'
+import type { KnownService, Registry } from './registry.ts'
 
 export type OwnRecord = Omit<KnownService, 'node' | 'at'>
 

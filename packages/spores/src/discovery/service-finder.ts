@@ -12,9 +12,9 @@ import {
 } from '../core/discovery/authority.ts'
 import type { Entry } from '../core/discovery/entry.ts'
 import type { NodeState } from '../core/discovery/gossip-model.ts'
-import { generationOf } from '../group.ts'
-import type { Primary } from '../primary.ts'
-import { checkServiceNames, type Registry } from '../registry.ts'
+import { generationOf } from '../group/group.ts'
+import type { Primary } from '../primary/primary.ts'
+import { checkServiceNames, type Registry } from './registry.ts'
 import type { SeedReading } from './seed-reader.ts'
 
 /** How long the shared state may take before the other tiers answer without it. */

@@ -6,9 +6,9 @@ import { createLeaseClientOver } from '@mycelium/lease'
 import type { PrimaryTransport } from '../client/ports.ts'
 import { GroupClient } from '../client/primary-client.ts'
 import { MESSAGE_BYTES_MAX } from '../constants.ts'
-import { QUOTA_BYTES_MAX, QUOTA_BYTES_MIN } from '../core/extensions/model.ts'
-import { createClientCalls } from '../store/store-calls.ts'
-import type { StoreClient, StoreOptions } from '../store/store-types.ts'
+import { QUOTA_BYTES_MAX, QUOTA_BYTES_MIN } from '../core/protocol/extensions.ts'
+import { createClientCalls } from '../standalone/store-calls.ts'
+import type { StoreClient, StoreOptions } from '../standalone/store-types.ts'
 import { MEMORY_NODE, MemoryReplica } from './memory-replica.ts'
 
 export type MemoryStoreOptions = Pick<StoreOptions, 'quotaBytes'>

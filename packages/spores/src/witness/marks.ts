@@ -8,7 +8,7 @@ import { replaceFile } from '@mycelium/disk'
 import type { Logger } from '@mycelium/interface'
 import { ByteWriter, type RaftId } from '@mycelium/raft/core'
 import { MARKS_MAX, MESSAGE_BYTES_MAX, RECORD_BYTES_MAX } from '../constants.ts'
-import { NAME_BOUNDS } from '../core/answer-codec.ts'
+import { NAME_BOUNDS } from '../core/protocol/response-codec.ts'
 import { decodeAll } from '../wire.ts'
 import type { RecordBytes } from './record-wire.ts'
 

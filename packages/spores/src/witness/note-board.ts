@@ -1,8 +1,8 @@
 import type { Clock, Logger, MessageTransport, MonotonicMs, NodeId } from '@mycelium/interface'
 import type { RaftId } from '@mycelium/raft'
 import { NOTE_EVERY_MS, NOTE_FRESH_MS } from '../constants.ts'
-import { nodeOf } from '../core/leader-membership.ts'
-import type { SeatReport } from '../core/pair-standing.ts'
+import { nodeOf } from '../core/membership/leader-membership.ts'
+import type { SeatReport } from '../core/witness/pair-standing.ts'
 import { SporesWireError } from '../errors.ts'
 import { decodeNote, encodeNote, isSameNews, type Note } from './note-wire.ts'
 

@@ -6,8 +6,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type ByteReader, ByteWriter, type RaftId } from '@mycelium/raft/core'
 import { MESSAGE_BYTES_MAX, WITNESSES_MAX, RECORD_BYTES_MAX } from '../constants.ts'
-import { NAME_BOUNDS } from '../core/answer-codec.ts'
-import { type SeatReport, TROUBLES, VOTE_STATES } from '../core/pair-standing.ts'
+import { NAME_BOUNDS } from '../core/protocol/response-codec.ts'
+import { type SeatReport, TROUBLES, VOTE_STATES } from '../core/witness/pair-standing.ts'
 import { decodeAll } from '../wire.ts'
 
 export interface Note {

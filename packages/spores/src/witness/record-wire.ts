@@ -2,12 +2,12 @@
 import { decodeCanonical, encodeCanonical } from '@mycelium/identity'
 import type { RaftId } from '@mycelium/raft'
 import { RECORD_BYTES_MAX } from '../constants.ts'
-import type { VoteRecord } from '../core/lent-vote.ts'
-import { nodeOf } from '../core/leader-membership.ts'
-import { addressOf } from '../core/witness-names.ts'
+import type { VoteRecord } from '../core/witness/witness-vote.ts'
+import { nodeOf } from '../core/membership/leader-membership.ts'
+import { addressOf } from '../core/witness/witness-names.ts'
 import { SporesRecordError } from '../errors.ts'
-import { readRecord, signRecord } from '../records.ts'
-import type { ThirdDeps } from '../witness-types.ts'
+import { readRecord, signRecord } from '../records/records.ts'
+import type { ThirdDeps } from './witness-types.ts'
 
 /** A witness voter and the two members that it belongs to. */
 export interface Pairing {

@@ -12,8 +12,8 @@ import {
   WITNESS_CHECK_MS_MAX,
   WITNESSES_MAX,
 } from '../constants.ts'
-import { nodeOf, type WitnessPort } from '../core/leader-membership.ts'
-import { type PairSide, type PairStanding, standingOf } from '../core/pair-standing.ts'
+import { nodeOf, type WitnessPort } from '../core/membership/leader-membership.ts'
+import { type PairSide, type PairStanding, standingOf } from '../core/witness/pair-standing.ts'
 import {
   addressOf,
   isWitness,
@@ -21,17 +21,17 @@ import {
   WITNESS_ID,
   seatsOf,
   witnessId,
-} from '../core/witness-names.ts'
+} from '../core/witness/witness-names.ts'
 import {
   isAccepted,
   isCopied,
   isFailedOffer,
   needsReplacement,
   witnessesToTry,
-} from '../core/witness-offers.ts'
+} from '../core/witness/witness-offers.ts'
 import { NoteBoard, type NoteBoardDeps } from './note-board.ts'
 import type { Note } from './note-wire.ts'
-import { randomName, Seat, type SeatDeps } from './seat.ts'
+import { randomName, Seat, type SeatDeps } from './witness-voter.ts'
 
 export interface WitnessVotersDeps extends Omit<SeatDeps, 'taken' | 'visited'>, NoteBoardDeps {
   readonly member: () => Pick<

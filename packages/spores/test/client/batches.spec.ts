@@ -6,7 +6,7 @@ import {
   REQUESTS_MAX,
   SESSION_WINDOW,
 } from '../../src/constants.ts'
-import type { PrimaryAnswer } from '../../src/core/model.ts'
+import type { PrimaryAnswer } from '../../src/core/protocol/model.ts'
 import { A, ScriptedMembers } from './scripted-members.ts'
 
 /** Holds back the responses to executions and reads until `letGo` is called. */

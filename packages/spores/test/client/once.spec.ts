@@ -7,7 +7,7 @@ import {
   LEADER_SILENT_MS,
   PAUSE_MS_MIN,
 } from '../../src/constants.ts'
-import type { PrimaryAnswer, PrimaryRequest } from '../../src/core/model.ts'
+import type { PrimaryAnswer, PrimaryRequest } from '../../src/core/protocol/model.ts'
 import { A, B, C, failed, ScriptedMembers, transacted } from './scripted-members.ts'
 
 /** A client whose session is open. */

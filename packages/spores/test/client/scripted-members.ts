@@ -4,8 +4,12 @@ import { createSeededRandom, createVirtualClock, type VirtualClock } from '@myce
 import { createPrimaryClient } from '../../src/client/primary-client.ts'
 import type { PrimaryClient, PrimaryClientInit } from '../../src/client/ports.ts'
 import { MESSAGE_BYTES_MAX } from '../../src/constants.ts'
-import { fitAnswers } from '../../src/core/fit-answers.ts'
-import type { PrimaryAnswer, PrimaryFailure, PrimaryRequest } from '../../src/core/model.ts'
+import { fitAnswers } from '../../src/core/protocol/fit-responses.ts'
+import type {
+  PrimaryAnswer,
+  PrimaryFailure,
+  PrimaryRequest,
+} from '../../src/core/protocol/model.ts'
 import { decodeAnswers, decodeRequests, encodeRequests, encodeAnswers } from '../../src/wire.ts'
 
 export const [A, B, C] = ['a', 'b', 'c'] as NodeId[] as [NodeId, NodeId, NodeId]

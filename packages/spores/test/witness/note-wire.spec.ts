@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { SeatReport } from '../../src/core/pair-standing.ts'
+import type { SeatReport } from '../../src/core/witness/pair-standing.ts'
 import { isSameNews, type Note } from '../../src/witness/note-wire.ts'
 
 const NEWEST = { number: 1, at: 1, bytes: Uint8Array.of(1) }

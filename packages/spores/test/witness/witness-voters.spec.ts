@@ -1,9 +1,9 @@
 /** Tests a pair of machines whose third voter is a witness. */
 import { describe, expect, it } from 'vitest'
 import { POLL_INTERVAL_MS, WITNESS_AWAY_MS_MAX } from '../../src/constants.ts'
-import { faultsOf } from '../../src/component/state-faults.ts'
-import { pairWords } from '../../src/core/status-words.ts'
-import { statusOf } from '../../src/primary-status.ts'
+import { faultsOf } from '../../src/component/state/state-faults.ts'
+import { pairWords } from '../../src/core/witness/status-words.ts'
+import { statusOf } from '../../src/primary/primary-status.ts'
 import { pathOf } from '../../src/witness/record-wire.ts'
 import { expectNoWrite, planted, whole } from './pair-kit.ts'
 

@@ -1,5 +1,5 @@
 import { type Component, defineComponent } from '@mycelium/component'
-import { PRIMARY_SERVICE } from '../service.ts'
+import { PRIMARY_SERVICE } from '../state/service.ts'
 import { addNodeSet } from './cli.ts'
 import { NAME_COMMANDS } from './commands.ts'
 import { NAME_SETTINGS } from './settings.ts'

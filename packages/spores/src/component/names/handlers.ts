@@ -8,7 +8,7 @@ import {
   UsageError,
 } from '@mycelium/component'
 import { LABELS_MAX, SITE_LABEL, TRUST_LABEL } from '@mycelium/component/core'
-import type { PrimaryState } from '../running.ts'
+import type { PrimaryState } from '../state/running.ts'
 import type { NAME_COMMANDS } from './commands.ts'
 import type { NameReconciler } from './reconciler.ts'
 import type { Machine, NameStore } from './store.ts'

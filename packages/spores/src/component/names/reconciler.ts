@@ -4,7 +4,7 @@ import { FORMER, type NodeLabels, type NodeNames } from '@mycelium/component/cor
 import type { PeerRequestDeps } from '@mycelium/component/peers'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { Mirror } from '@mycelium/interface/mirror'
-import { nameFromHostName } from '../../core/node-name-choice.ts'
+import { nameFromHostName } from '../../core/discovery/node-name-choice.ts'
 import type { CachedNames } from './cached-names.ts'
 import { NAME_CLAIMS, requestName } from './peer-rpc.ts'
 import type { NameStore, NameStoreDeps } from './store.ts'

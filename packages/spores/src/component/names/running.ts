@@ -1,7 +1,7 @@
 import { isReachable, type NodeContext, type RunningComponent } from '@mycelium/component'
 import { publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
-import type { PrimaryState } from '../running.ts'
+import type { PrimaryState } from '../state/running.ts'
 import { CachedNames } from './cached-names.ts'
 import type { NAME_COMMANDS } from './commands.ts'
 import { checkAuthority, handlersOf, NAMED_MS_MAX } from './handlers.ts'

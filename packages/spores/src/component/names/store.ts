@@ -16,7 +16,7 @@ import type { AbortOptions, KeyValue, Mutation } from '@mycelium/interface'
 import type { Mirror } from '@mycelium/interface/mirror'
 import * as z from 'zod'
 import { MACHINES_PREFIX } from '../../constants.ts'
-import { freeName } from '../../core/node-name-choice.ts'
+import { freeName } from '../../core/discovery/node-name-choice.ts'
 
 const BY_ID = `${MACHINES_PREFIX}by-id/`
 const BY_NAME = `${MACHINES_PREFIX}by-name/`

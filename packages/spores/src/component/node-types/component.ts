@@ -1,5 +1,5 @@
 import { type Component, defineComponent, EXIT_CONFLICT } from '@mycelium/component'
-import { PRIMARY_SERVICE } from '../service.ts'
+import { PRIMARY_SERVICE } from '../state/service.ts'
 import { addNodeTypes } from './cli.ts'
 import { NODE_TYPE_COMMANDS, promotionView, type PromotionView } from './commands.ts'
 import { PROMOTION_SETTINGS } from './settings.ts'

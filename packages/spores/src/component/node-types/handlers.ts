@@ -9,9 +9,9 @@ import {
 import { NotAuthorityError, nodeTypesOf } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
-import { whyReplicaIsNeeded } from '../../core/needed-replica.ts'
-import { keepsState } from '../known-replicas.ts'
-import type { PrimaryState } from '../running.ts'
+import { whyReplicaIsNeeded } from '../../core/membership/needed-replica.ts'
+import { keepsState } from '../state/known-replicas.ts'
+import type { PrimaryState } from '../state/running.ts'
 import type { NODE_TYPE_COMMANDS, PromotionView } from './commands.ts'
 import type { PeerRpc } from './peer-rpc.ts'
 

@@ -1,6 +1,6 @@
 import type { MemberPromotion, NodeContext, RunningComponent } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
-import type { PrimaryState } from '../running.ts'
+import type { PrimaryState } from '../state/running.ts'
 import type { NODE_TYPE_COMMANDS } from './commands.ts'
 import { PeerRpc } from './peer-rpc.ts'
 import { PromotionReconciler } from './reconciler.ts'

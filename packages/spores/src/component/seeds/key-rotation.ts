@@ -3,8 +3,8 @@ import { explainError, type Finding, ReconcileLoop } from '@mycelium/component'
 import { mandatedOf, publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import type { Advised } from '@mycelium/interface/errors'
-import { planRotation, type RotationStep } from '../../core/rotation-schedule.ts'
-import { FINDINGS } from '../findings.ts'
+import { planRotation, type RotationStep } from '../../core/discovery/rotation-schedule.ts'
+import { FINDINGS } from '../state/findings.ts'
 import type { SeedContext } from './reconciler.ts'
 
 const IDLE_INTERVAL_MS = 3_600_000

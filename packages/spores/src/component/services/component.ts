@@ -1,7 +1,7 @@
 import { type Component, defineComponent } from '@mycelium/component'
 import * as z from 'zod'
 import { GOSSIP_SERVICE } from '../gossip/service.ts'
-import { PRIMARY_SERVICE } from '../service.ts'
+import { PRIMARY_SERVICE } from '../state/service.ts'
 import { addService } from './cli.ts'
 import { SERVICE_COMMANDS } from './commands.ts'
 import { SERVICES_SETTINGS } from './settings.ts'

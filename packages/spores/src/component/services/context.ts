@@ -1,6 +1,6 @@
 import type { NodeContext } from '@mycelium/component'
 import type { WithGossip } from '../gossip/running.ts'
-import type { PrimaryState, WithRegistry } from '../running.ts'
+import type { PrimaryState, WithRegistry } from '../state/running.ts'
 
 export type ServicesContext = NodeContext & PrimaryState & WithRegistry & WithGossip
 

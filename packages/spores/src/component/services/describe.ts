@@ -1,7 +1,7 @@
 import type { ComponentStatus, Finding, Metric } from '@mycelium/component'
 import type { InstanceEntry } from '../../core/discovery/entry.ts'
 import { servicePath } from '../../core/discovery/seed-plan.ts'
-import { FINDINGS } from '../findings.ts'
+import { FINDINGS } from '../state/findings.ts'
 import type { OwnInstance } from './commands.ts'
 import type { ServicesContext } from './context.ts'
 import type { ServicesReconciler } from './reconciler.ts'

@@ -3,7 +3,7 @@ import { ReconcileLoop } from '@mycelium/component'
 import type { InstanceEntry } from '../../core/discovery/entry.ts'
 import { DEFAULT_INSTANCE, LocalInstances } from '../../discovery/local-instances.ts'
 import { announceServices } from '../../discovery/services-budget.ts'
-import { generationOf } from '../../group.ts'
+import { generationOf } from '../../group/group.ts'
 import { RESERVED_PREFIX, type ServicesContext } from './context.ts'
 
 /** How often the offers of other components and the Raft group are polled. */

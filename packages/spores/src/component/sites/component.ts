@@ -1,5 +1,5 @@
 import { type Component, defineComponent } from '@mycelium/component'
-import { PRIMARY_SERVICE } from '../service.ts'
+import { PRIMARY_SERVICE } from '../state/service.ts'
 import { SITE_SETTINGS } from './settings.ts'
 
 /** The component that finds the site of each machine. */

@@ -1,5 +1,5 @@
 import type { RunningComponent } from '@mycelium/component'
-import { RoundTripMeter } from '../../core/round-trip-meter.ts'
+import { RoundTripMeter } from '../../core/sites/round-trip-meter.ts'
 import { type Context, SiteReconciler } from './reconciler.ts'
 import type { SiteConfig } from './settings.ts'
 import { readRoundTrips } from './store.ts'

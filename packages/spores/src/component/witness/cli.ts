@@ -16,8 +16,8 @@ import {
   readLogin,
 } from '@mycelium/component/cli'
 import { Option } from 'commander'
-import { adviceOf } from '../advice.ts'
-import type { StateStatus } from '../commands.ts'
+import { adviceOf } from '../state/advice.ts'
+import type { StateStatus } from '../state/commands.ts'
 import { runCommand, PLACE_COMMANDS, type WitnessView } from './commands.ts'
 
 /** How long `witness add` waits for the witness to get its vote, which takes a few seconds. */

@@ -1,6 +1,6 @@
 import { type Client, clientOf, type CommandSpecs, nodeId, nothing } from '@mycelium/component'
 import * as z from 'zod'
-import { RACE_MS_MAX } from './constants.ts'
+import { RACE_MS_MAX } from '../witness-records/constants.ts'
 
 export const witnessView = z.lazy(() =>
   z.object({

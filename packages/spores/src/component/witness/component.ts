@@ -1,9 +1,9 @@
 import { type Component, defineComponent } from '@mycelium/component'
 import * as z from 'zod'
-import { PRIMARY_SERVICE } from '../service.ts'
+import { PRIMARY_SERVICE } from '../state/service.ts'
 import { addWitness, describeServer } from './cli.ts'
 import { PLACE_COMMANDS, witnessView, type WitnessView } from './commands.ts'
-import { WITNESSES_PREFIX } from './constants.ts'
+import { WITNESSES_PREFIX } from '../witness-records/constants.ts'
 
 /**
  * The component that manages witnesses: directories and buckets that are the third voter of two
@@ -27,7 +27,7 @@ export const placesComponent: Component = defineComponent({
       ]),
   },
   secretRecords: [WITNESSES_PREFIX],
-  loadSecret: async () => (await import('./secret.ts')).WITNESS_LOGIN,
+  loadSecret: async () => (await import('../witness-records/secret.ts')).WITNESS_LOGIN,
   loadPeers: async () => [(await import('./peer-rpc.ts')).RACE_CALLS],
   load: async () => (await import('./running.ts')).createWitnesses,
 })

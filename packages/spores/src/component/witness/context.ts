@@ -1,4 +1,4 @@
 import type { NodeContext } from '@mycelium/component'
-import type { PrimaryState } from '../running.ts'
+import type { PrimaryState } from '../state/running.ts'
 
 export type WitnessContext = NodeContext & PrimaryState

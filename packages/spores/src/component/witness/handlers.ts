@@ -3,16 +3,21 @@ import { ConflictError, type InputOf, isFullNode, UsageError } from '@mycelium/c
 import { publicKeyOf } from '@mycelium/identity'
 import { type AbortOptions, KeyValueDeniedError, type NodeId } from '@mycelium/interface'
 import { openPlace, type PlaceLogin } from '@mycelium/places'
-import type { PrimaryStatus } from '../../primary-status.ts'
+import type { PrimaryStatus } from '../../primary/primary-status.ts'
 import { addressOf, asUsage } from './address.ts'
 import type { PLACE_COMMANDS, WitnessView } from './commands.ts'
-import { LOGIN_BYTES_MAX, LOGIN_HOLDERS_MAX, WITNESSES_MAX, WITNESSES_PREFIX } from './constants.ts'
+import {
+  LOGIN_BYTES_MAX,
+  LOGIN_HOLDERS_MAX,
+  WITNESSES_MAX,
+  WITNESSES_PREFIX,
+} from '../witness-records/constants.ts'
 import type { WitnessContext } from './context.ts'
 import { describeWitnesses } from './describe.ts'
-import type { KnownPlace } from './known-witness.ts'
+import type { KnownPlace } from '../witness-records/known-witness.ts'
 import type { Races } from './races.ts'
-import { type WithLogins, WITNESS_LOGIN } from './secret.ts'
-import { idOf, type PlaceRecord, putOf } from './store.ts'
+import { type WithLogins, WITNESS_LOGIN } from '../witness-records/secret.ts'
+import { idOf, type PlaceRecord, putOf } from '../witness-records/store.ts'
 
 type AddInput = InputOf<(typeof PLACE_COMMANDS)['place.add']>
 

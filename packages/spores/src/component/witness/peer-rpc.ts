@@ -2,7 +2,7 @@
 import { PeerRequest } from '@mycelium/component/peers'
 import { messageOf } from '@mycelium/interface/errors'
 import * as z from 'zod'
-import { RACE_CALL_MS } from './constants.ts'
+import { RACE_CALL_MS } from '../witness-records/constants.ts'
 
 /** The pattern keeps a peer from reading or removing any other file. */
 const path = z.string().regex(/^race-[0-9a-f]+(?:\/\d)?$/)

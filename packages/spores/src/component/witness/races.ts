@@ -7,11 +7,11 @@ import { type NodeContext, NotReadyError } from '@mycelium/component'
 import type { PeerRequestDeps } from '@mycelium/component/peers'
 import type { AbortOptions, NodeId, Place } from '@mycelium/interface'
 import { type OpenedPlace, openPlace, provePlace } from '@mycelium/places'
-import { withAccessFix } from './access-fix.ts'
-import { RACE_CALL_MS, RACE_MS_MAX, RACES_MAX } from './constants.ts'
-import { type GuardDeps, guardPlace, withMarker } from './guarded-place.ts'
+import { withAccessFix } from '../witness-records/access-fix.ts'
+import { RACE_CALL_MS, RACE_MS_MAX, RACES_MAX } from '../witness-records/constants.ts'
+import { type GuardDeps, guardPlace, withMarker } from '../witness-records/guarded-place.ts'
 import { type Answer, type Call, RACE_CALLS, type RaceRequest } from './peer-rpc.ts'
-import { openLogin, type PlaceRecord } from './store.ts'
+import { openLogin, type PlaceRecord } from '../witness-records/store.ts'
 
 const OPENED: Answer = { hasSubfolders: true }
 

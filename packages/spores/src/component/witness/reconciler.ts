@@ -7,7 +7,7 @@ import {
   WITNESSES_PREFIX,
   RECONCILE_RETRY_MS,
   RECONCILE_INTERVAL_MS,
-} from './constants.ts'
+} from '../witness-records/constants.ts'
 import type { WitnessContext } from './context.ts'
 
 /** Keeps this node's witness cache in sync with the shared state, and completes witness records. */

@@ -1,9 +1,9 @@
 /** One key space: its keys, their history, and its leases. */
 import { checkType } from '@mycelium/interface/arguments'
 import { ITEM_OVERHEAD_BYTES } from '../../constants.ts'
-import { Fifo } from '../fifo.ts'
-import { compareKeys, keyBytesOf } from '../key-order.ts'
-import { OrderedMap } from '../ordered-map.ts'
+import { Fifo } from '../collections/fifo.ts'
+import { compareKeys, keyBytesOf } from '../collections/key-order.ts'
+import { OrderedMap } from '../collections/ordered-map.ts'
 import type { SpaceItem, SpaceLease, SpaceRange, SpaceView } from './model.ts'
 
 export type NewItem = Omit<SpaceItem, 'previous'>

@@ -8,7 +8,7 @@ import {
 } from '../../constants.ts'
 import { SporesWireError } from '../../errors.ts'
 import { decodeAll } from '../../wire.ts'
-import { compareKeys } from '../key-order.ts'
+import { compareKeys } from '../collections/key-order.ts'
 import { type AddressedChange, readSpaceChanges } from './change-codec.ts'
 import type { SpaceChange, SpaceOutcome, SpacesObserver } from './model.ts'
 import { deletionOf, Space, type SpaceImage } from './space.ts'

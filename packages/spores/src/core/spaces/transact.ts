@@ -1,5 +1,5 @@
 /** Executes a transaction in a key space, atomically and in one revision. */
-import { ownedBytes } from '../owned-bytes.ts'
+import { ownedBytes } from '../collections/owned-bytes.ts'
 import type {
   SpaceCompare,
   SpaceItem,

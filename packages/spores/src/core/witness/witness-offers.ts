@@ -1,0 +1,61 @@
+/** Decides when a pair needs a new witness voter, and at which witnesses to try one. */
+import { OFFER_PATIENCE_MS, WITNESS_AWAY_MS_MAX, RECORDS_LOST_MS } from '../../constants.ts'
+import type { SeatReport, Trouble } from './pair-standing.ts'
+
+/**
+ * Returns whether the current witness voter needs replacing, according to both machines' reports.
+ */
+export function needsReplacement(reports: readonly SeatReport[]): boolean {
+  if (isSplit(reports)) return false
+  const has = (why: Trouble['why']) => (report: SeatReport) =>
+    report.trouble?.why === why && report.troubleMs >= RECORDS_LOST_MS
+  return (
+    reports.some(has('place-lost')) ||
+    // If only one machine finds it empty, it is just not mounted there.
+    reports.every(has('place-empty')) ||
+    reports.some(({ troubleMs }) => troubleMs >= WITNESS_AWAY_MS_MAX)
+  )
+}
+
+/**
+ * Returns whether each machine has its own copy. Such a voter is removed at once, even unreplaced.
+ */
+export function isCopied(reports: readonly (SeatReport | undefined)[]): boolean {
+  return !isSplit(reports) && reports.some((report) => report?.trouble?.why === 'place-apart')
+}
+
+/**
+ * After a split brain the voter stays until an operator acts, or the alarm would vanish with it.
+ */
+function isSplit(reports: readonly (SeatReport | undefined)[]): boolean {
+  return reports.some((report) => report?.trouble?.why === 'split')
+}
+
+/**
+ * Returns the witnesses to try among those that both know: the first, plus one after each timeout.
+ */
+export function witnessesToTry(search: {
+  readonly own: readonly string[]
+  readonly theirs: readonly string[]
+  readonly searchedMs: number
+}): readonly string[] {
+  const { own, theirs, searchedMs } = search
+  const count = 1 + Math.floor(searchedMs / OFFER_PATIENCE_MS)
+  return own.filter((place) => theirs.includes(place)).slice(0, count)
+}
+
+/**
+ * Returns whether a machine has read record 1 and the other's probe, and could write beside them.
+ */
+export function isAccepted(report: SeatReport | undefined): boolean {
+  return report?.newest !== undefined && report.trouble === undefined && report.probes.isShared
+}
+
+/**
+ * Returns whether an offer has failed because its record 1 is missing. That record is never created
+ * twice under one name.
+ */
+export function isFailedOffer({ trouble, troubleMs }: SeatReport): boolean {
+  const isMissing = trouble?.why === 'place-empty' || trouble?.why === 'place-lost'
+  return isMissing && troubleMs >= OFFER_PATIENCE_MS
+}
