@@ -248,7 +248,7 @@ export default {
     tsPreCompilationDeps: true,
     combinedDependencies: false,
     doNotFollow: { path: 'node_modules' },
-    exclude: { path: '(?:^|/)dist/|(?<!^scripts/)(?<=^|/)build/' },
+    exclude: { path: '(?:^|/)dist/|^scripts/checks/fixtures/|(?<!^scripts/)(?<=^|/)build/' },
     tsConfig: { fileName: 'tsconfig.check.json' },
     enhancedResolveOptions: {
       conditionNames: ['@mycelium/source', 'import', 'types', 'default'],

@@ -60,6 +60,12 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
       'package-not-to-scripts',
     ],
     [
+      'import of a script by an end-to-end test',
+      'e2e/support/broken.ts',
+      append("import '../../scripts/ci/ci-report.ts'"),
+      'e2e-and-scripts-apart',
+    ],
+    [
       'import by path',
       shell('path'),
       append("import '../../interface/src/index.ts'"),

@@ -19,7 +19,8 @@ interface Link {
 const INDEXES: Readonly<Record<string, RegExp>> = {
   'docs/README.md': /^docs\/[^/]+\/[^/]+$/,
   'docs/explanation/decisions.md': /^docs\/explanation\/adr\//,
-  'packages/README.md': /^(?:packages|components)\/[^/]+\/README\.md$/,
+  'packages/README.md': /^packages\/[^/]+\/README\.md$/,
+  'components/README.md': /^components\/[^/]+\/README\.md$/,
 }
 
 /** The tutorials, how-tos and reference pages, except the two that are for developers. */

@@ -1,4 +1,4 @@
-/** Checks the manifest in e2e/ against the repository, and what `npm test` selects. Prints TAP. */
+/** Checks the manifest of subjects against the repository, and what `npm test` selects. Prints TAP. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { globSync, readdirSync, readFileSync } from 'node:fs'
