@@ -28,7 +28,7 @@ export const SMOKE: readonly string[] = packageTests(
   'ceph/test/client.node',
   'cni/test/hubs.node',
   'component/test/lifetime.node',
-  'compose/test/component/handlers/deploy.node',
+  'compose/test/component/deploy/deploy.node',
   'consensus/test/component/bootstrap.node',
   'csi/test/node-plugin.node',
   'disk/test/whole-file.node',

@@ -29,13 +29,13 @@ const BUGS = [
   },
   {
     name: 'the verdict ignores a full disk',
-    file: 'compose/src/component/troubles.ts',
+    file: 'compose/src/component/status/troubles.ts',
     right: 'offeredSigns(directory, name)?.shortages',
     wrong: 'undefined',
   },
   {
     name: 'a restored project is not published',
-    file: 'compose/src/component/snapshots/create-from.ts',
+    file: 'compose/src/component/deploy/restore.ts',
     right: 'details && !vm.isIsolated ? rest : undefined',
     wrong: 'undefined',
   },

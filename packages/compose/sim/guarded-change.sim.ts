@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { createWorld, type SimulationResult, type World } from '@mycelium/simulator'
 import { type ChangeEffects, drive } from '../src/component/updates/drive.ts'
-import type { ServiceStatus } from '../src/core/service-status.ts'
+import type { ServiceStatus } from '../src/core/status/service-status.ts'
 import {
   DROPPED_MS_MAX,
   type GuardedChange,

@@ -1,5 +1,5 @@
 import { KnownError, messageOf } from '@mycelium/interface/errors'
-import { type Remark, findingLine, inReadingOrder } from './core/read/outline.ts'
+import { type Remark, findingLine, inReadingOrder } from './core/model/outline.ts'
 
 /** A project's files have settings that cannot work. The message has a line for each. */
 export class ProjectRefusedError extends KnownError<typeof ProjectRefusedError> {

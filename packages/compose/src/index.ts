@@ -3,29 +3,29 @@
  *
  * @packageDocumentation
  */
-export type { ServiceStatus } from './core/service-status.ts'
-export type { CopySource, DataPath } from './core/copy-plan.ts'
+export type { ServiceStatus } from './core/status/service-status.ts'
+export type { CopySource, DataPath } from './core/data/copy-plan.ts'
 export type { HttpsRequest } from './core/https/plan-site.ts'
 export type { CertificateKind } from './core/https/proxy-scripts.ts'
-export type { HttpsChoice, HttpsRoute, HttpsSetting, HttpsSite } from './core/https/site.ts'
-export type { ProxyCertificates } from './engine/proxy.ts'
-export type { Restarts } from './core/restarts.ts'
-export type { DiskUsage, ProjectRoom, ProjectUsage } from './core/usage.ts'
-export type { OutputPiece } from './core/engine-output.ts'
-export { rollsBackOnFailure } from './core/failure-action.ts'
-export type { ProjectChanges } from './engine/apply.ts'
-export type { CopyInRequest, CopyOutRequest } from './engine/copy.ts'
-export type { FileEntry, FileListing, RemoveRequest } from './engine/data-files.ts'
-export type { ConnectEngine } from './engine/engine-api.ts'
-export type { ExecRequest, Execution, TerminalSize } from './engine/exec.ts'
-export type { ProjectFingerprint } from './engine/fingerprint.ts'
-export type { LeftData } from './engine/left-data.ts'
-export type { LogLine, LogsRequest } from './engine/logs.ts'
-export type { ImageCheck, NewerImage, UpdatePolicy } from './engine/newer-images.ts'
-export type { OneOffRequest } from './engine/one-off.ts'
-export type { DeployedFiles } from './engine/originals.ts'
-export type { PortConnection } from './engine/serial.ts'
-export type { ProjectVolume } from './engine/volumes.ts'
+export type { HttpsChoice, HttpsRoute, HttpsSetting, HttpsSite } from './core/model/site.ts'
+export type { ProxyCertificates } from './engine/apply/proxy.ts'
+export type { Restarts } from './core/status/restarts.ts'
+export type { DiskUsage, ProjectRoom, ProjectUsage } from './core/status/usage.ts'
+export type { OutputPiece } from './core/engine-api/engine-output.ts'
+export { rollsBackOnFailure } from './core/status/failure-action.ts'
+export type { ProjectChanges } from './engine/apply/apply.ts'
+export type { CopyInRequest, CopyOutRequest } from './engine/data/copy.ts'
+export type { FileEntry, FileListing, RemoveRequest } from './engine/data/data-files.ts'
+export type { ConnectEngine } from './engine/api/engine-api.ts'
+export type { ExecRequest, Execution, TerminalSize } from './engine/streams/exec.ts'
+export type { ProjectFingerprint } from './engine/apply/fingerprint.ts'
+export type { LeftData } from './engine/apply/left-data.ts'
+export type { LogLine, LogsRequest } from './engine/streams/logs.ts'
+export type { ImageCheck, NewerImage, UpdatePolicy } from './engine/apply/newer-images.ts'
+export type { OneOffRequest } from './engine/streams/one-off.ts'
+export type { DeployedFiles } from './engine/apply/originals.ts'
+export type { PortConnection } from './engine/streams/serial.ts'
+export type { ProjectVolume } from './engine/resources/volumes.ts'
 export {
   createProjectEngine,
   type EngineOptions,
@@ -45,12 +45,12 @@ export {
   PasswordMissingError,
   ProjectRefusedError,
 } from './errors.ts'
-export type { BridgeChange } from './engine/networks.ts'
-export type { Remark } from './core/read/outline.ts'
+export type { BridgeChange } from './engine/resources/networks.ts'
+export type { Remark } from './core/model/outline.ts'
 /** @deprecated Use `Remark`. */
-export type { Remark as Finding } from './core/read/outline.ts'
-export type { ShareLocation, ShareProtocol } from './core/shares/share-location.ts'
-export type { KnownShare, ShareMount, ShareUse } from './core/shares/share-mount.ts'
+export type { Remark as Finding } from './core/model/outline.ts'
+export type { ShareLocation, ShareProtocol } from './core/model/share-location.ts'
+export type { KnownShare, ShareMount, ShareUse } from './core/model/share-mount.ts'
 export type { ReadProjectInit } from './read/read-init.ts'
 export { type ReadProject, readProject } from './read/read-project.ts'
 export {
@@ -71,4 +71,4 @@ export {
   type ProjectSource,
   type RegistrySettings,
   type WantedPassword,
-} from './core/project-source.ts'
+} from './core/model/project-source.ts'

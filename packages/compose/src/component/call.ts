@@ -3,7 +3,7 @@ import type { ActorOptions, Conversation } from '@mycelium/component'
 import type { Clock } from '@mycelium/interface'
 import { Serial } from '@mycelium/interface/serial'
 import type { Progress } from '../core/progress.ts'
-import type { OpenContent } from '../core/project-source.ts'
+import type { OpenContent } from '../core/model/project-source.ts'
 import { WaitNotice } from '../wait-notice.ts'
 import type { DaemonMessage } from './messages.ts'
 

@@ -2,7 +2,7 @@
 import type { OptionsOf, Paths } from '@mycelium/component'
 import { type Caller, converse } from '@mycelium/component/conversation'
 import type { AbortOptions } from '@mycelium/interface'
-import type { OpenContent, ProjectSource } from '../core/project-source.ts'
+import type { OpenContent, ProjectSource } from '../core/model/project-source.ts'
 import type { Commands, ProjectSettings, Result } from './commands.ts'
 import { ContentServer } from './content-server.ts'
 import type { DaemonMessage } from './messages.ts'

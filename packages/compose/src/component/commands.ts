@@ -15,12 +15,12 @@ import {
   RESTART_REASONS,
   UPDATED_PARTS,
 } from '../constants.ts'
-import { chosenNameOf } from '../core/https/site.ts'
-import { httpsSetting, httpsSite, httpsWish } from './https/schemas.ts'
-import { DATA_COMMANDS, originalFile } from './data-commands.ts'
-import { gitInput, gitOrigin } from './git/schemas.ts'
+import { chosenNameOf } from '../core/model/site.ts'
+import { httpsSetting, httpsSite, httpsWish } from './schemas/https.ts'
+import { DATA_COMMANDS, originalFile } from './schemas/data-commands.ts'
+import { gitInput, gitOrigin } from './schemas/git.ts'
 import { shareName } from './shares/commands.ts'
-import { UPDATE_COMMANDS } from './updates/commands.ts'
+import { UPDATE_COMMANDS } from './schemas/update-commands.ts'
 
 /** The key prefix of project records in the shared state. */
 export const PROJECTS_PREFIX = 'placement/projects/'

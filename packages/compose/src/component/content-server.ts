@@ -1,4 +1,4 @@
-import type { OpenContent } from '../core/project-source.ts'
+import type { OpenContent } from '../core/model/project-source.ts'
 import type { CallerMessage, DaemonMessage } from './messages.ts'
 
 /** Answers the daemon's requests for the contents of a project's files. */

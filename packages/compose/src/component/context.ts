@@ -1,9 +1,9 @@
 import type { Caller, NodeContext, OptionsOf, ResultOf, StateService } from '@mycelium/component'
 import type { LAN_COMMANDS, VM_COMMANDS, VmsOfNode } from '@mycelium/vms'
-import type { SiteStore } from './https/store.ts'
+import type { SiteStore } from './site-store.ts'
 import type { SharedSlots } from './shared-slots.ts'
 import type { ProjectStore } from './store.ts'
-import type { UpdateStore } from './updates/store.ts'
+import type { UpdateStore } from './update-store.ts'
 
 type Below = typeof VM_COMMANDS & typeof LAN_COMMANDS
 

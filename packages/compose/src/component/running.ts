@@ -22,38 +22,38 @@ import {
   removeVolume,
   volumes,
 } from './handlers/data.ts'
-import { deployResuming } from './handlers/resume-deploy.ts'
-import { summarize } from './describe.ts'
+import { deployResuming } from './deploy/handler.ts'
+import { summarize } from './status/describe.ts'
 import { engine } from './handlers/engine.ts'
-import { followFindings } from './git/describe.ts'
+import { followFindings } from './status/following.ts'
 import { Follower } from './git/follower.ts'
 import { failover } from './handlers/failover.ts'
 import { exec, logs } from './handlers/inspect.ts'
 import { remove, restart, start, stop, update } from './handlers/lifecycle.ts'
 import { list } from './handlers/list.ts'
-import { plan } from './handlers/plan.ts'
+import { plan } from './plan/plan.ts'
 import { certificateAccess, type CertificatesOfProjects } from './https/certificate-access.ts'
 import { findSetting } from './https/sites.ts'
-import { SiteStore } from './https/store.ts'
-import { Prober } from './prober.ts'
+import { SiteStore } from './site-store.ts'
+import { Prober } from './status/prober.ts'
 import { PROJECT_KEY } from './secret.ts'
 import { serialPlacer } from './serial/plan.ts'
 import { SerialRelays } from './serial/relays.ts'
 import type { ProjectsConfig } from './settings.ts'
 import { SharedSlots } from './shared-slots.ts'
-import { createProjectDisks, type ProjectsOfNode } from './snapshots/project-disks.ts'
+import { createProjectDisks, type ProjectsOfNode } from './handlers/project-disks.ts'
 import { ProjectStore } from './store.ts'
-import { surveyProjects } from './survey.ts'
-import { probeFindings } from './troubles.ts'
+import { surveyProjects } from './status/survey.ts'
+import { probeFindings } from './status/troubles.ts'
 import { Reconciler } from './reconciler.ts'
 import { updateFindings } from './updates/describe.ts'
 import { checkUpdates, schedule, scheduleAll } from './updates/handlers.ts'
 import { UpdateReconciler } from './updates/reconciler.ts'
-import { UpdateStore } from './updates/store.ts'
+import { UpdateStore } from './update-store.ts'
 
 type Work<Given, Answer> = (context: Context, input: Given, call: Call) => Promise<Answer>
 
-const loadText = () => import('./handlers/text.ts')
+const loadText = () => import('./text/handlers.ts')
 const loadGit = () => import('./git/handlers.ts')
 
 type Service = ProjectsOfNode & CertificatesOfProjects

@@ -5,10 +5,10 @@ import { PROCESS_TABLE_PREFIX } from '@mycelium/processes/component'
 import * as z from 'zod'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import { PROJECTS_PREFIX } from './commands.ts'
-import { following, gitOrigin } from './git/schemas.ts'
-import { storedSite } from './https/schemas.ts'
+import { following, gitOrigin } from './schemas/git.ts'
+import { storedSite } from './schemas/https.ts'
 import { NAMESPACED_PROJECTS } from './namespaced.ts'
-import { guardedChange, projectUpdates } from './updates/schemas.ts'
+import { guardedChange, projectUpdates } from './schemas/updates.ts'
 
 const pendingSchema = z.looseObject({
   /** The name of the snapshot from before it. */

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { type BigIntStats, constants } from 'node:fs'
 import { lstat, open, opendir, readlink, realpath } from 'node:fs/promises'
 import { paxHeader, TAR_END_BYTES, tarPadding, ustarHeader } from '@mycelium/interface/tar'
-import { type CopySource, namesDirectory, sourceNameOf } from '../core/copy-plan.ts'
+import { type CopySource, namesDirectory, sourceNameOf } from '../core/data/copy-plan.ts'
 import { DataRefusedError } from '../errors.ts'
 import { reasonOf } from '../read/project-folder.ts'
 

@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto'
 import * as fs from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { encodePath, type TarEntry, type TarPart, TarReader } from '@mycelium/images'
-import { planCopy } from '../core/copy-plan.ts'
+import { planCopy } from '../core/data/copy-plan.ts'
 import { DataRefusedError } from '../errors.ts'
 
 export interface UnpackInit {

@@ -2,13 +2,17 @@
 import { realpath } from 'node:fs/promises'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { advise, prefixed } from '@mycelium/interface/errors'
-import { foldersAbove, isWithin } from '../core/file-merge.ts'
-import { type HostDirectory, PROJECT_FOLDER, type ProjectFile } from '../core/project-source.ts'
+import { foldersAbove, isWithin } from '../core/apply/file-merge.ts'
+import {
+  type HostDirectory,
+  PROJECT_FOLDER,
+  type ProjectFile,
+} from '../core/model/project-source.ts'
 import type { Dialect, MadeFile } from '../core/read/dialects/dialect.ts'
 import { isFileName } from '../core/read/host-paths.ts'
 import { modeOf } from '../core/read/made-files.ts'
-import type { NamedPath } from '../core/read/move-paths.ts'
-import { remarksOn } from '../core/read/outline.ts'
+import type { NamedPath } from '../core/model/move-paths.ts'
+import { remarksOn } from '../core/model/outline.ts'
 import { type Collection, collectFiles } from './collect-files.ts'
 import { reasonOf } from './project-folder.ts'
 

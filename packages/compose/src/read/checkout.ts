@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { advise } from '@mycelium/interface/errors'
-import { isWithin } from '../core/file-merge.ts'
+import { isWithin } from '../core/apply/file-merge.ts'
 import { ProjectRefusedError } from '../errors.ts'
 import type { StageInit } from './pasted.ts'
 import { type ReadProject, readProject } from './read-project.ts'

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { constants, open, readlink } from 'node:fs/promises'
 import { advise } from '@mycelium/interface/errors'
-import type { OpenContent, ProjectContent } from '../core/project-source.ts'
+import type { OpenContent, ProjectContent } from '../core/model/project-source.ts'
 import { ProjectRefusedError } from '../errors.ts'
 
 /** The local files that a source refers to by hash. No other file can be requested. */

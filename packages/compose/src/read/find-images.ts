@@ -7,9 +7,9 @@ import type {
   ImageArchive,
   ProjectLogin,
   ProjectSource,
-} from '../core/project-source.ts'
-import { mapValues, type NamedPath } from '../core/read/move-paths.ts'
-import { type RemarksAt, remarksOn } from '../core/read/outline.ts'
+} from '../core/model/project-source.ts'
+import { mapValues, type NamedPath } from '../core/model/move-paths.ts'
+import { type RemarksAt, remarksOn } from '../core/model/outline.ts'
 import type { WaitNotice } from '../wait-notice.ts'
 import type { Contents } from './contents.ts'
 import type { ReadProjectInit } from './read-init.ts'

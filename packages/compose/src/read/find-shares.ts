@@ -1,8 +1,8 @@
 /** Combines the `--share` options with those of earlier deploys, and applies them to a model. */
 import { resolve } from 'node:path'
 import { advise } from '@mycelium/interface/errors'
-import type { ComposeModel, ProjectSource } from '../core/project-source.ts'
-import type { RemarksAt } from '../core/read/outline.ts'
+import type { ComposeModel, ProjectSource } from '../core/model/project-source.ts'
+import type { RemarksAt } from '../core/model/outline.ts'
 import { useShares } from '../core/shares/use-shares.ts'
 import type { ReadProjectInit } from './read-init.ts'
 

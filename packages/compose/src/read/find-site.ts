@@ -1,11 +1,11 @@
 import { planSite } from '../core/https/plan-site.ts'
-import type { HttpsSite } from '../core/https/site.ts'
+import type { HttpsSite } from '../core/model/site.ts'
 import { asksToStartFirst, whyStopsFirst } from '../core/https/start-first.ts'
-import type { ComposeModel } from '../core/project-source.ts'
+import type { ComposeModel } from '../core/model/project-source.ts'
 import { adaptServices } from '../core/read/adapt-model.ts'
 import type { Dialect } from '../core/read/dialects/dialect.ts'
-import type { Outline, RemarksAt } from '../core/read/outline.ts'
-import { closedServicesOf } from '../core/read/web-ports.ts'
+import type { Outline, RemarksAt } from '../core/model/outline.ts'
+import { closedServicesOf } from '../core/model/web-ports.ts'
 import type { ReadProjectInit } from './read-init.ts'
 
 interface Reading {

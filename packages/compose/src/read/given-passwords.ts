@@ -1,10 +1,10 @@
 /** Finds the passwords that the caller has set or left out, so that the guest can remember them. */
-import type { ComposeModel, ProjectSource } from '../core/project-source.ts'
-import { entriesAt } from '../core/read/outline.ts'
-import { markOf, withVariables } from '../core/read/placeholders.ts'
-import { isPasswordName } from '../core/read/secret-names.ts'
+import type { ComposeModel, ProjectSource } from '../core/model/project-source.ts'
+import { entriesAt } from '../core/model/outline.ts'
+import { markOf, withVariables } from '../core/model/placeholders.ts'
+import { isPasswordName } from '../core/model/secret-names.ts'
 import type { FilledTemplate } from '../core/read/template.ts'
-import { assignmentsIn, settingsIn, usesIn } from '../core/read/variables.ts'
+import { assignmentsIn, settingsIn, usesIn } from '../core/model/variables.ts'
 import type { Stage } from './stage.ts'
 
 /** Separates the values that one Compose run evaluates. */

@@ -3,7 +3,7 @@ import { lstat, opendir } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { toDo } from '@mycelium/interface/errors'
 import { type IgnoreRules, parseDockerIgnore } from '../core/read/docker-ignore.ts'
-import { emptyFolderNote, type NamedPath } from '../core/read/move-paths.ts'
+import { emptyFolderNote, type NamedPath } from '../core/model/move-paths.ts'
 import { isThere, pathInside, reasonOf } from './project-folder.ts'
 import type { Stage } from './stage.ts'
 

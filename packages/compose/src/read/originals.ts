@@ -1,8 +1,8 @@
 /** Collects the texts from which a project was read, in a form that can be deployed again. */
 import { join, relative } from 'node:path'
-import { quoted } from '../core/guest-scripts.ts'
-import type { OriginalFile } from '../core/project-source.ts'
-import { envLine } from '../core/read/variables.ts'
+import { quoted } from '../core/apply/guest-scripts.ts'
+import type { OriginalFile } from '../core/model/project-source.ts'
+import { envLine } from '../core/model/variables.ts'
 import type { ReadProjectInit } from './read-init.ts'
 import type { Stage } from './stage.ts'
 

@@ -11,7 +11,7 @@ import {
 } from 'yaml'
 import { indentContinuations } from '../core/read/continuation-lines.ts'
 import { EXPANDED_LENGTH_MAX } from '../core/read/expansion.ts'
-import type { KeyPath, OutlineEntry, TextRange } from '../core/read/outline.ts'
+import type { KeyPath, OutlineEntry, TextRange } from '../core/model/outline.ts'
 import { ProjectRefusedError } from '../errors.ts'
 import { parseInSlices } from './parse-yaml.ts'
 

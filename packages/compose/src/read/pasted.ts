@@ -1,8 +1,8 @@
 /** A project that is only text. Its directory is imaginary, so no path is looked up on a disk. */
 import { advise, type Advised } from '@mycelium/interface/errors'
-import type { ProjectFile } from '../core/project-source.ts'
+import type { ProjectFile } from '../core/model/project-source.ts'
 import { isFileName } from '../core/read/host-paths.ts'
-import { emptyFolderNote, type NamedPath } from '../core/read/move-paths.ts'
+import { emptyFolderNote, type NamedPath } from '../core/model/move-paths.ts'
 import type { Contents } from './contents.ts'
 import type { ReadProjectInit } from './read-init.ts'
 

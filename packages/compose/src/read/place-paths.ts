@@ -5,8 +5,12 @@
 import { opendir, stat } from 'node:fs/promises'
 import { join, relative, resolve } from 'node:path'
 import { advise, type Advised } from '@mycelium/interface/errors'
-import { isWithin } from '../core/file-merge.ts'
-import { type ComposeModel, type HostDirectory, PROJECT_FOLDER } from '../core/project-source.ts'
+import { isWithin } from '../core/apply/file-merge.ts'
+import {
+  type ComposeModel,
+  type HostDirectory,
+  PROJECT_FOLDER,
+} from '../core/model/project-source.ts'
 import type { Dialect, MadeFile } from '../core/read/dialects/dialect.ts'
 import { gapsIn } from '../core/read/empty-variables.ts'
 import {
@@ -17,10 +21,10 @@ import {
   isFileName,
   withGuestPaths,
 } from '../core/read/host-paths.ts'
-import { ELSEWHERE, isSystemPath } from '../core/read/move-paths.ts'
-import { locatorOf, type RemarksAt } from '../core/read/outline.ts'
-import { literal } from '../core/read/variables.ts'
-import { SHARES_FOLDER } from '../core/shares/share-mount.ts'
+import { ELSEWHERE, isSystemPath } from '../core/model/move-paths.ts'
+import { locatorOf, type RemarksAt } from '../core/model/outline.ts'
+import { literal } from '../core/model/variables.ts'
+import { SHARES_FOLDER } from '../core/model/share-mount.ts'
 import { hostPathNote } from './pasted.ts'
 import { isThere, reasonOf } from './project-folder.ts'
 import type { Stage } from './stage.ts'

@@ -1,9 +1,9 @@
 import type { ImageReference, RegistryLogin } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
 import type { HttpsRequest } from '../core/https/plan-site.ts'
-import type { HttpsSetting } from '../core/https/site.ts'
-import type { RegistrySettings } from '../core/project-source.ts'
-import type { KnownShare } from '../core/shares/share-mount.ts'
+import type { HttpsSetting } from '../core/model/site.ts'
+import type { RegistrySettings } from '../core/model/project-source.ts'
+import type { KnownShare } from '../core/model/share-mount.ts'
 
 /** The options of `readProject`. */
 export interface ReadProjectInit extends AbortOptions {

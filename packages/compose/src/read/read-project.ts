@@ -4,8 +4,8 @@ import { ENGINE_PORT, hostArchitecture } from '@mycelium/images'
 import { advise } from '@mycelium/interface/errors'
 import { createSystemClock } from '@mycelium/interface/system'
 import { withSiteName } from '../core/https/plan-site.ts'
-import { isForLan } from '../core/lan-ports.ts'
-import type { ComposeModel, OpenContent, ProjectSource } from '../core/project-source.ts'
+import { isForLan } from '../core/model/lan-ports.ts'
+import type { ComposeModel, OpenContent, ProjectSource } from '../core/model/project-source.ts'
 import {
   blaming,
   type Gap,
@@ -17,20 +17,20 @@ import { adaptModel } from '../core/read/adapt-model.ts'
 import { fixPorts } from '../core/read/fix-ports.ts'
 import { checkModel } from '../core/read/check-model.ts'
 import { deliverMadeFiles } from '../core/read/made-files.ts'
-import { movePaths, outsideMessage } from '../core/read/move-paths.ts'
+import { movePaths, outsideMessage } from '../core/model/move-paths.ts'
 import {
   type Remark,
   inReadingOrder,
   locatorOf,
   type RemarksAt,
   remarksOn,
-} from '../core/read/outline.ts'
-import { withVariables } from '../core/read/placeholders.ts'
+} from '../core/model/outline.ts'
+import { withVariables } from '../core/model/placeholders.ts'
 import { remarkOnProfiles } from '../core/read/profiles.ts'
 import { type FilledTemplate, fillTemplate } from '../core/read/template.ts'
-import { projectNameOf } from '../core/project-name.ts'
+import { projectNameOf } from '../core/model/project-name.ts'
 import { tidyModel } from '../core/read/tidy-model.ts'
-import { settingsIn, usesIn } from '../core/read/variables.ts'
+import { settingsIn, usesIn } from '../core/model/variables.ts'
 import { ProjectRefusedError } from '../errors.ts'
 import { WaitNotice } from '../wait-notice.ts'
 import { withImports, withTemplateFiles } from './added-files.ts'

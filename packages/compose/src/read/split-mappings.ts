@@ -3,7 +3,7 @@
  * mapping is therefore handed to it as a merge of small ones: `<<: [{a: 1}, {b: 2}]`.
  */
 import { isMap, isScalar, visit, type YAMLMap } from 'yaml'
-import type { Outline } from '../core/read/outline.ts'
+import type { Outline } from '../core/model/outline.ts'
 import { parseInSlices } from './parse-yaml.ts'
 
 const KEYS_PER_PART = 1_000

@@ -4,7 +4,7 @@
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { advise } from '@mycelium/interface/errors'
 import { coolifyEntriesIn } from '../core/read/dialects/coolify.ts'
-import { outsideMessage } from '../core/read/move-paths.ts'
+import { outsideMessage } from '../core/model/move-paths.ts'
 import {
   entriesAt,
   type Outline,
@@ -13,8 +13,8 @@ import {
   remarksOn,
   type Spot,
   type TextRange,
-} from '../core/read/outline.ts'
-import { assignmentsIn, literal } from '../core/read/variables.ts'
+} from '../core/model/outline.ts'
+import { assignmentsIn, literal } from '../core/model/variables.ts'
 import { heedSignal } from './heed-signal.ts'
 import { inStandardYaml, outlineYaml } from './outline-yaml.ts'
 import { notPastedMessage } from './pasted.ts'

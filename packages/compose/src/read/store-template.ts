@@ -13,8 +13,8 @@ import {
 import { readDokploy } from '../core/read/dialects/dokploy.ts'
 import { readRuntipi } from '../core/read/dialects/runtipi.ts'
 import { readUmbrel } from '../core/read/dialects/umbrel.ts'
-import { remarksOn } from '../core/read/outline.ts'
-import { assignmentsIn } from '../core/read/variables.ts'
+import { remarksOn } from '../core/model/outline.ts'
+import { assignmentsIn } from '../core/model/variables.ts'
 import { reasonOf } from './project-folder.ts'
 import { type Stage, TEXT_BYTES_MAX } from './stage.ts'
 

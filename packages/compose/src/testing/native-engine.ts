@@ -12,7 +12,7 @@ import { createInterface } from 'node:readline'
 import type { Duplex } from 'node:stream'
 import { promisify } from 'node:util'
 import { prepareComposeTree } from '@mycelium/images'
-import { EngineApi, EngineConnections } from '../engine/engine-api.ts'
+import { EngineApi, EngineConnections } from '../engine/api/engine-api.ts'
 
 export interface NativeEngine {
   readonly socketPath: string

@@ -8,10 +8,10 @@ import { basename } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { buildCertificate } from '@mycelium/identity/x509'
-import { replaceVariables } from '../../src/core/applied-model.ts'
-import { parseComposeScript } from '../../src/core/guest-scripts.ts'
-import type { ComposeModel, ComposeService } from '../../src/core/project-source.ts'
-import type { Container } from '../../src/engine/containers.ts'
+import { replaceVariables } from '../../src/core/model/applied-model.ts'
+import { parseComposeScript } from '../../src/core/apply/guest-scripts.ts'
+import type { ComposeModel, ComposeService } from '../../src/core/model/project-source.ts'
+import type { Container } from '../../src/engine/resources/containers.ts'
 
 type State = { -readonly [Key in keyof Container['State']]: Container['State'][Key] }
 type StandInContainer = Omit<Container, 'RestartCount'> & {

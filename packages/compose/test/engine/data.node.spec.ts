@@ -6,8 +6,12 @@ import { EndedError } from '@mycelium/component'
 import { packTar } from '@mycelium/interface/tar'
 import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
-import type { ComposeMount, ImageArchive, ProjectSource } from '../../src/core/project-source.ts'
-import { EngineApi, EngineConnections } from '../../src/engine/engine-api.ts'
+import type {
+  ComposeMount,
+  ImageArchive,
+  ProjectSource,
+} from '../../src/core/model/project-source.ts'
+import { EngineApi, EngineConnections } from '../../src/engine/api/engine-api.ts'
 import { createProjectEngine, type ProjectEngine } from '../../src/index.ts'
 import { type NativeEngine, nativeEngineLack, startNativeEngine } from '../../src/testing.ts'
 import { useSharedState } from '../component/projects-kit.ts'

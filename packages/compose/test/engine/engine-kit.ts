@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import { prepareContainerArchive } from '@mycelium/images'
-import { foldersAbove } from '../../src/core/file-merge.ts'
+import { foldersAbove } from '../../src/core/apply/file-merge.ts'
 import type {
   ComposeService,
   ImageArchive,
@@ -11,7 +11,7 @@ import type {
   ProjectContent,
   ProjectFile,
   ProjectSource,
-} from '../../src/core/project-source.ts'
+} from '../../src/core/model/project-source.ts'
 import type { ExecRequest, ProjectEngine } from '../../src/index.ts'
 
 const contents = new Map<string, Buffer>()

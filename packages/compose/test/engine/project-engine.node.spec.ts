@@ -6,8 +6,8 @@ import type {
   ComposeService,
   ImageArchive,
   ProjectSource,
-} from '../../src/core/project-source.ts'
-import { EngineApi, EngineConnections } from '../../src/engine/engine-api.ts'
+} from '../../src/core/model/project-source.ts'
+import { EngineApi, EngineConnections } from '../../src/engine/api/engine-api.ts'
 import { createProjectEngine, type ProjectChanges, type ProjectEngine } from '../../src/index.ts'
 import {
   localRegistryLack,

@@ -18,7 +18,7 @@ import {
   makeCopiesFolder,
   OWNED_MS_MAX,
   OWNERLESS_MS_MAX,
-} from '../../src/component/cli/deploy-copies.ts'
+} from '../../src/component/cli/deploy/copies.ts'
 import { readProject } from '../../src/index.ts'
 
 beforeAll(async () => void (await prepareComposeProgram()), 600_000)
@@ -77,7 +77,7 @@ it('the next command removes leftover copies, but none that are in use', async (
   }
   const inUse = age(await makeCopiesFolder(parent), 2 * OWNERLESS_MS_MAX)
   const ofUnknownOwner = await makeCopiesFolder(parent)
-  await killAfter('component/cli/deploy-copies.ts', `await module.makeCopiesFolder('${parent}')`)
+  await killAfter('component/cli/deploy/copies.ts', `await module.makeCopiesFolder('${parent}')`)
   expect(readdirSync(parent)).toHaveLength(3)
   age(ofUnknownOwner, OWNED_MS_MAX + 1_000)
   age(join(parent, 'mycelium-compose-of-an-older-release'), OWNERLESS_MS_MAX + 1_000)

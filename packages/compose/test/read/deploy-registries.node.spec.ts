@@ -7,7 +7,7 @@ import {
   CERTIFICATE_BYTES_MAX,
   findRegistrySettings,
   readRegistryAuthorities,
-} from '../../src/component/cli/deploy-registries.ts'
+} from '../../src/component/find-registries.ts'
 
 const HOME = 'registry.home.test:5000'
 /** A self-signed certificate whose key was thrown away. */

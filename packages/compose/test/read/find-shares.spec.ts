@@ -1,8 +1,8 @@
 import { advisedOf } from '@mycelium/interface/errors'
 import { expect, it } from 'vitest'
-import { shareLines } from '../../src/component/cli/deploy-shares.ts'
-import type { ComposeModel, ComposeMount } from '../../src/core/project-source.ts'
-import type { KnownShare } from '../../src/core/shares/share-mount.ts'
+import { shareLines } from '../../src/component/cli/deploy/shares.ts'
+import type { ComposeModel, ComposeMount } from '../../src/core/model/project-source.ts'
+import type { KnownShare } from '../../src/core/model/share-mount.ts'
 import { findShares } from '../../src/read/find-shares.ts'
 import { sourceOf } from '../engine/engine-kit.ts'
 

@@ -1,6 +1,6 @@
 /** Reads the HTTPS routes of projects with the real Compose. */
 import { expect, it } from 'vitest'
-import { httpsLines } from '../../src/component/cli/deploy-https.ts'
+import { httpsLines } from '../../src/component/cli/deploy/https.ts'
 import { withProxy } from '../../src/core/https/proxy-service.ts'
 import { reachWarnings } from '../../src/core/read/reach.ts'
 import type { HttpsSetting, HttpsRequest } from '../../src/index.ts'

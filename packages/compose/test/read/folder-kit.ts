@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { onTestFinished } from 'vitest'
-import { findingLine } from '../../src/core/read/outline.ts'
+import { findingLine } from '../../src/core/model/outline.ts'
 import type { ReadProjectInit } from '../../src/read/read-init.ts'
 import { type ReadProject, readProject } from '../../src/read/read-project.ts'
 

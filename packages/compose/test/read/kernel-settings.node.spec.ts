@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { guestModel } from '../../src/core/guest-model.ts'
-import { guestSettings } from '../../src/core/kernel-settings.ts'
+import { guestModel } from '../../src/core/apply/guest-model.ts'
+import { guestSettings } from '../../src/core/apply/kernel-settings.ts'
 import { read } from './folder-kit.ts'
 
 it('settings of the whole kernel go to the guest, and the plan says so', async () => {

@@ -1,6 +1,6 @@
 import { prepareComposeProgram } from '@mycelium/images'
 import { beforeAll, expect, it } from 'vitest'
-import { publishedPortsOf } from '../../src/core/lan-ports.ts'
+import { publishedPortsOf } from '../../src/core/model/lan-ports.ts'
 import { read } from './folder-kit.ts'
 
 beforeAll(async () => void (await prepareComposeProgram()), 600_000)

@@ -1,7 +1,7 @@
 import { Command } from 'commander'
 import { expect, it } from 'vitest'
-import { addRun } from '../../src/component/cli/run.ts'
-import { composeFileOf, type RunOptions } from '../../src/component/cli/run-service.ts'
+import { addRun } from '../../src/component/cli/run/command.ts'
+import { composeFileOf, type RunOptions } from '../../src/component/cli/run/service.ts'
 import { readProject } from '../../src/read/read-project.ts'
 
 const LINE = `run -dit -p 80:80 -v files:/a --mount src=more,dst=/b,ro --restart on-failure:3 -u 1:1

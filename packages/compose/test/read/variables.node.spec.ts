@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { prepareComposeProgram } from '@mycelium/images'
 import { beforeAll, expect, it, onTestFinished } from 'vitest'
-import { findingLine } from '../../src/core/read/outline.ts'
+import { findingLine } from '../../src/core/model/outline.ts'
 import { type ReadProject, readProject } from '../../src/read/read-project.ts'
 
 beforeAll(async () => void (await prepareComposeProgram()), 600_000)

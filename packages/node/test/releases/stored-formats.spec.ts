@@ -45,7 +45,7 @@ const NUMBERED = {
   'sealed-secret': 'identity/src/sealed.ts',
   'share-record': 'compose/src/component/shares/store.ts',
   'signed-archive': 'component/src/signed/manifest.ts',
-  'site-record': 'compose/src/component/https/store.ts',
+  'site-record': 'compose/src/component/site-store.ts',
   'snapshot-catalog': 'volume/src/snapshots/catalog.ts',
   'ssh-record': 'ssh/src/component/store.ts',
   'state-snapshot': 'spores/src/core/state/primary-snapshot.ts',

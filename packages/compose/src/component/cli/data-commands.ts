@@ -1,6 +1,6 @@
 import { type AddCommand, addNodeOptions, printVerbatim, yesOption } from '@mycelium/component/cli'
 import type { Command } from 'commander'
-import { PATH_FORMS } from '../../core/path-forms.ts'
+import { PATH_FORMS } from '../../core/data/path-forms.ts'
 import type { DATA_ACTIONS, DataOptions } from './data-actions.ts'
 
 const PROJECT = ['<project>', 'project name'] as const

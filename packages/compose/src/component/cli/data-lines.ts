@@ -1,10 +1,10 @@
 /** Formats a project's volumes, files and passwords. */
 import { renderTable } from '@mycelium/component/cli'
-import { writablePaths } from '../../core/guest-model.ts'
-import type { ProjectSource } from '../../core/project-source.ts'
-import { emptyVolumes, shortVolumeName } from '../../core/volume-changes.ts'
+import { writablePaths } from '../../core/apply/guest-model.ts'
+import type { ProjectSource } from '../../core/model/project-source.ts'
+import { emptyVolumes, shortVolumeName } from '../../core/apply/volume-changes.ts'
 import type { Result } from '../commands.ts'
-import { rows } from './deploy-lines.ts'
+import { rows } from './deploy/lines.ts'
 
 const UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB']
 

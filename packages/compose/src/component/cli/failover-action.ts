@@ -2,7 +2,7 @@ import { EXIT_FAILED, EXIT_OK } from '@mycelium/component'
 import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
 import { callProject } from '../client.ts'
 import type { Result } from '../commands.ts'
-import { projectLines } from '../project-lines.ts'
+import { projectLines } from '../status/project-lines.ts'
 
 /** Runs the failover drill on a project, prints the result and returns the exit code. */
 export async function failOver(

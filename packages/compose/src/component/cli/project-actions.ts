@@ -10,7 +10,7 @@ import {
 } from '@mycelium/component/cli'
 import { callProject, type ProjectCallInit } from '../client.ts'
 import { PROJECT_COMMANDS } from '../commands.ts'
-import { projectLines } from '../project-lines.ts'
+import { projectLines } from '../status/project-lines.ts'
 import { targetAmong } from './exec-target.ts'
 import { drained, execute } from './terminal.ts'
 import { check, checkUpdateOptions, schedule, type UpdateOptions } from './update-actions.ts'

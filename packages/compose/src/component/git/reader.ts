@@ -12,9 +12,9 @@ import type { ReadProject } from '../../read/read-project.ts'
 import { type Call, contentsOf } from '../call.ts'
 import type { Context } from '../context.ts'
 import { READ_MS_MAX, readerCommand } from '../text/reader.ts'
-import type { GitRequest, GitResponse } from './reader-process.ts'
+import type { GitRequest, GitResponse } from '../sandbox/git-reader.ts'
 import { findServer, Relay } from './relay.ts'
-import { type FetchLimits, gitSandboxFor } from './sandbox.ts'
+import { type FetchLimits, gitSandboxFor } from '../sandbox/git-sandbox.ts'
 
 const LIMITS: FetchLimits = { mebibytes: 256, fileCount: FILES_MAX, timeoutMs: 300_000 }
 /** A server that stalls must not hold up the checks of other projects for long. */

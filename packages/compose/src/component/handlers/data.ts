@@ -3,8 +3,8 @@ import type { ProjectEngine } from '../../engine/project-engine.ts'
 import type { Call } from '../call.ts'
 import { type Input, PROJECT_COMMANDS, type Result } from '../commands.ts'
 import type { Context } from '../context.ts'
-import { withReadyEngine } from '../engine-access.ts'
-import { guestOf } from '../guest.ts'
+import { withReadyEngine } from '../guest/engine-access.ts'
+import { guestOf } from '../guest/vm.ts'
 import { withProjectLock } from '../project-lock.ts'
 
 /** Runs `work` with a project's engine. A stopped guest is booted, without its services. */

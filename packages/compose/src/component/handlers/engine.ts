@@ -1,10 +1,10 @@
 import { relay, UsageError } from '@mycelium/component'
-import { RequestScanner } from '../../core/engine-requests.ts'
+import { RequestScanner } from '../../core/engine-api/engine-requests.ts'
 import type { Call } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
-import { openEngine } from '../engine-access.ts'
-import { checkStarted, guestOf } from '../guest.ts'
+import { openEngine } from '../guest/engine-access.ts'
+import { checkStarted, guestOf } from '../guest/vm.ts'
 
 /** Handles `project.engine`. It audits each change or copy before the engine gets the request. */
 export async function engine(

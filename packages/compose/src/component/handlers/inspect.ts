@@ -1,9 +1,9 @@
 /** Handles the `logs` and `exec` commands. */
-import type { Execution } from '../../engine/exec.ts'
+import type { Execution } from '../../engine/streams/exec.ts'
 import type { Call } from '../call.ts'
 import { type Input, type Result, terminalSize } from '../commands.ts'
 import type { Context } from '../context.ts'
-import { withReadyEngine } from '../engine-access.ts'
+import { withReadyEngine } from '../guest/engine-access.ts'
 import type { OutputStream } from '../messages.ts'
 import { withData } from './data.ts'
 

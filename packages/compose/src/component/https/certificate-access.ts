@@ -1,9 +1,9 @@
 import { pause, within } from '@mycelium/interface/system'
 import { PROXY_SERVICE } from '../../core/https/proxy-backends.ts'
-import type { ProxyCertificates } from '../../engine/proxy.ts'
+import type { ProxyCertificates } from '../../engine/apply/proxy.ts'
 import type { Context } from '../context.ts'
-import { isUnreachable, withEngine } from '../engine-access.ts'
-import { findGuest } from '../guest.ts'
+import { isUnreachable, withEngine } from '../guest/engine-access.ts'
+import { findGuest } from '../guest/vm.ts'
 
 const LIST_MS_MAX = 120_000
 /** How long a step is repeated while the guest is unreachable. It outlasts a daemon's restart. */

@@ -1,7 +1,7 @@
 import { request } from 'node:https'
 import { connect, type ConnectionOptions } from 'node:tls'
 import { PROBE_PROTOCOL } from '@mycelium/vms'
-import { HTTPS_PORT } from '../../core/https/site.ts'
+import { HTTPS_PORT } from '../../core/model/site.ts'
 
 const ANSWER_MS_MAX = 10_000
 /** The statuses by which a proxy says that it does not reach the service. */

@@ -15,10 +15,10 @@ import {
   withAttachments,
 } from '@mycelium/names/core'
 import { attachmentLines, checkPools, joinRequestsOf, withPrivateNetworks } from './model.ts'
-import type { ComposeModel } from '../../core/project-source.ts'
+import type { ComposeModel } from '../../core/model/project-source.ts'
 import type { Input } from '../commands.ts'
 import type { Context } from '../context.ts'
-import { ownerOf } from '../guest.ts'
+import { ownerOf } from '../guest/vm.ts'
 import type { ProjectRecord } from '../store.ts'
 
 type Deployment = Input<'project.deploy'>

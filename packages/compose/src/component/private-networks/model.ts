@@ -11,11 +11,15 @@ import {
   POOL_SIZE,
   subnetOf,
 } from '@mycelium/names/core'
-import { replicasOf } from '../../core/guest-model.ts'
+import { replicasOf } from '../../core/apply/guest-model.ts'
 import { asksToStartFirst } from '../../core/https/start-first.ts'
-import type { ComposeModel, ComposeResource, ComposeService } from '../../core/project-source.ts'
-import { mapValues } from '../../core/read/move-paths.ts'
-import { joinedBy, WAS_EXTERNAL } from '../../core/read/networks.ts'
+import type {
+  ComposeModel,
+  ComposeResource,
+  ComposeService,
+} from '../../core/model/project-source.ts'
+import { mapValues } from '../../core/model/move-paths.ts'
+import { joinedBy, WAS_EXTERNAL } from '../../core/model/networks.ts'
 
 /** One address of the pool stays free for a one-off container. */
 const POOLED_MAX = POOL_SIZE - 1

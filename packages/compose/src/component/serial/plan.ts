@@ -2,11 +2,11 @@
 import type { ActorOptions, Placer } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import type { Advised } from '@mycelium/interface/errors'
-import type { ComposeModel } from '../../core/project-source.ts'
+import type { ComposeModel } from '../../core/model/project-source.ts'
 import { assignDevices, type SerialDevice, serialPathsOf } from '../../core/serial/devices.ts'
 import { SERIAL_RIGHT } from '../commands.ts'
 import type { Context } from '../context.ts'
-import { admitBeyond } from '../handlers/plan-namespace.ts'
+import { admitBeyond } from '../namespace-rights.ts'
 import type { ProjectRecord } from '../store.ts'
 
 /** The service under which a machine lists its devices. */

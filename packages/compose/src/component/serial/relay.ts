@@ -11,7 +11,7 @@ import {
   type ToGuest,
 } from '../../core/serial/frames.ts'
 import { SerialStream } from '../../core/serial/stream.ts'
-import type { PortConnection } from '../../engine/serial.ts'
+import type { PortConnection } from '../../engine/streams/serial.ts'
 import { openDevice, setLine } from './device.ts'
 
 const RETRY_MS = 2_000

@@ -10,7 +10,7 @@ import {
 } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import { isUnicast, parseIpv4 } from '@mycelium/interface/ipv4'
-import { formatShareUrl, parseShareUrl } from '../../core/shares/share-location.ts'
+import { formatShareUrl, parseShareUrl } from '../../core/model/share-location.ts'
 import { checkFullNode } from '../project-ca.ts'
 import type { ProjectRecord, ProjectStore } from '../store.ts'
 import type { ShareCommands, ShareView } from './commands.ts'

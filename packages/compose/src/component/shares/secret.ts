@@ -1,5 +1,5 @@
 import { type SecretDeps, SharedSecret } from '@mycelium/component/records'
-import type { ShareLogin } from '../../core/shares/share-mount.ts'
+import type { ShareLogin } from '../../core/model/share-mount.ts'
 import { SHARES_PREFIX } from './commands.ts'
 import type { ShareRecord } from './store.ts'
 

@@ -8,8 +8,8 @@ import { RESPONSE_BYTES_MAX } from '../../constants.ts'
 import type { ReadProject } from '../../read/read-project.ts'
 import type { Call } from '../call.ts'
 import type { Context } from '../context.ts'
-import type { ReadRequest, ReadResponse } from './reader-process.ts'
-import { sandboxFor } from './sandbox.ts'
+import type { ReadRequest, ReadResponse } from '../sandbox/text-reader.ts'
+import { sandboxFor } from '../sandbox/text-sandbox.ts'
 
 const HEAP_MEBIBYTES_MAX = 256
 /** How long a reader may run. It needs about a second on an idle machine. */

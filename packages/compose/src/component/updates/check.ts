@@ -5,13 +5,13 @@ import { within } from '@mycelium/interface/system'
 import type { Payer } from '../../core/fair-share.ts'
 import { countedRequests, hubObstacleOf } from '../../core/updates/schedule.ts'
 import { watchAfter } from '../../core/updates/security.ts'
-import type { ImageCheck, NewerImage } from '../../engine/newer-images.ts'
+import type { ImageCheck, NewerImage } from '../../engine/apply/newer-images.ts'
 import type { Call } from '../call.ts'
 import type { Context } from '../context.ts'
-import { withReadyEngine } from '../engine-access.ts'
+import { withReadyEngine } from '../guest/engine-access.ts'
 import type { ProjectRecord } from '../store.ts'
-import type { ImagesCheck, ProjectUpdates } from './schemas.ts'
-import { changeUpdates } from './store.ts'
+import type { ImagesCheck, ProjectUpdates } from '../schemas/updates.ts'
+import { changeUpdates } from '../update-store.ts'
 
 /** How long registries, or Debian's servers, have to answer. */
 const CHECK_MS_MAX = 600_000

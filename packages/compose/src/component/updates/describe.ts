@@ -11,7 +11,7 @@ import type { Context } from '../context.ts'
 import type { ProjectRecord } from '../store.ts'
 import { FINDINGS } from './findings.ts'
 import { wasWindowMissed } from './missed-window.ts'
-import type { NetworkUpdates } from './store.ts'
+import type { NetworkUpdates } from '../update-store.ts'
 
 /** For how long a failed update is a warning. It outlasts the time to the next daily window. */
 const WARNING_MS_MAX = 2 * 86_400_000

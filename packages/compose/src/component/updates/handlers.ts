@@ -7,13 +7,13 @@ import { type Schedule, windowOf, windowText } from '../../core/updates/schedule
 import type { Call } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
-import { withEngine } from '../engine-access.ts'
+import { withEngine } from '../guest/engine-access.ts'
 import { withProjectLock } from '../project-lock.ts'
 import { payerOfCommand } from '../shared-slots.ts'
 import type { ProjectRecord } from '../store.ts'
 import { checkImages, checkSystem } from './check.ts'
 import { briefCauseOf, describeUpdates, isSecurityUpdate } from './describe.ts'
-import { changeUpdates } from './store.ts'
+import { changeUpdates } from '../update-store.ts'
 
 /** How long setting a window waits for the labels of a project's services. */
 const LABELS_MS_MAX = 10_000

@@ -2,15 +2,15 @@
 import * as z from 'zod'
 import { ComposeFailedError } from '../../errors.ts'
 import type { Call } from '../call.ts'
-import { lastGoodOf } from '../changes/carry-out.ts'
-import { saveLog } from '../changes/deploy-log.ts'
-import { withEngineRetries } from '../engine-access.ts'
-import { awaitBoot } from '../snapshots/await-boot.ts'
-import { beginChange, endOfChange } from '../snapshots/change.ts'
-import { returnTo } from '../snapshots/deployment.ts'
-import { applyRevert, revert } from '../snapshots/rollback.ts'
+import { lastGoodOf } from '../deploy/steps.ts'
+import { saveLog } from '../deploy/log.ts'
+import { withEngineRetries } from '../guest/engine-access.ts'
+import { awaitBoot } from '../guest/await-boot.ts'
+import { beginChange, endOfChange } from '../deploy/undo-point.ts'
+import { returnTo } from '../deploy/deployment.ts'
+import { applyRevert, revert } from '../deploy/rollback.ts'
 import type { GuardedRun } from './guarded-run.ts'
-import { storedSystem } from './schemas.ts'
+import { storedSystem } from '../schemas/updates.ts'
 
 export interface CandidateKind {
   /** True if `apply` and `goBack` have to wait while the guest does not run. */

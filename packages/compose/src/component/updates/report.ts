@@ -5,10 +5,10 @@ import { endAs, type GuardedChange } from '../../core/updates/guarded-change.ts'
 import { eventTypeOf, outcomesAfter, withRejected } from '../../core/updates/outcomes.ts'
 import { windowOf } from '../../core/updates/schedule.ts'
 import type { Context } from '../context.ts'
-import { withEngine } from '../engine-access.ts'
+import { withEngine } from '../guest/engine-access.ts'
 import type { ProjectRecord, Underway } from '../store.ts'
-import { type ImagesCheck, storedSystem } from './schemas.ts'
-import { changeUpdates } from './store.ts'
+import { type ImagesCheck, storedSystem } from '../schemas/updates.ts'
+import { changeUpdates } from '../update-store.ts'
 
 /** How long a rollback waits to learn which images it leaves. */
 const ASK_MS_MAX = 30_000

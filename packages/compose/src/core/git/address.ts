@@ -1,6 +1,6 @@
 /** Parses the URL of a git repository. Git gets only the parts that were checked here. */
 import { toDo } from '@mycelium/interface/errors'
-import { projectNameOf } from '../project-name.ts'
+import { projectNameOf } from '../model/project-name.ts'
 
 export interface RepositoryAddress {
   readonly protocol: 'https' | 'ssh'

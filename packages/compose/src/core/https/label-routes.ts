@@ -1,11 +1,11 @@
 /** Reads routes from the labels for Traefik and for caddy-docker-proxy. */
 import { advise } from '@mycelium/interface/errors'
-import type { ComposeModel, ComposeService } from '../project-source.ts'
-import type { RemarksAt } from '../read/outline.ts'
-import { exposedBy } from '../read/proxy-routes.ts'
-import { HTTP_PORT } from '../read/web-ports.ts'
+import type { ComposeModel, ComposeService } from '../model/project-source.ts'
+import type { RemarksAt } from '../model/outline.ts'
+import { exposedBy } from '../model/proxy-routes.ts'
+import { HTTP_PORT } from '../model/web-ports.ts'
 import type { WantedRoute } from './route-option.ts'
-import { ROUTE_PATH } from './site.ts'
+import { ROUTE_PATH } from '../model/site.ts'
 
 type LabelRoute = Omit<WantedRoute, 'service'>
 /** Reports a label that HAProxy would not follow. */

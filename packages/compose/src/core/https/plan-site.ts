@@ -1,8 +1,8 @@
 /** Decides the names and routes of a project from the user's choice and from its file. */
 import { advise, toDo } from '@mycelium/interface/errors'
-import { type ComposeModel, HOST_VARIABLE } from '../project-source.ts'
-import type { RemarksAt } from '../read/outline.ts'
-import { hasOwnProxy } from '../read/proxy-routes.ts'
+import { type ComposeModel, HOST_VARIABLE } from '../model/project-source.ts'
+import type { RemarksAt } from '../model/outline.ts'
+import { hasOwnProxy } from '../model/proxy-routes.ts'
 import { labelRoutesOf, refuseStoreGuards } from './label-routes.ts'
 import { backendOf, PROXY_SERVICE, publisherOf } from './proxy-backends.ts'
 import { parseRouteOption, type WantedRoute } from './route-option.ts'
@@ -20,7 +20,7 @@ import {
   namesOf,
   ROUTE_PATH,
   ROUTES_MAX,
-} from './site.ts'
+} from '../model/site.ts'
 
 const SET_DOMAIN = 'mycelium domain set DOMAIN --dns PROVIDER --env-file FILE'
 

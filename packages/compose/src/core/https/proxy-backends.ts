@@ -1,6 +1,6 @@
 /** Finds how the proxy in a guest reaches a service. */
-import type { ComposeModel } from '../project-source.ts'
-import type { HttpsRoute } from './site.ts'
+import type { ComposeModel } from '../model/project-source.ts'
+import type { HttpsRoute } from '../model/site.ts'
 
 /** The service that ends TLS for a project, and its image. */
 export const PROXY_SERVICE = 'mycelium-https'

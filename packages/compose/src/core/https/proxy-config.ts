@@ -1,9 +1,9 @@
 /** Writes the configuration of HAProxy 3.0 for a project's routes. */
-import { replicasOf } from '../guest-model.ts'
-import type { ComposeModel } from '../project-source.ts'
+import { replicasOf } from '../apply/guest-model.ts'
+import type { ComposeModel } from '../model/project-source.ts'
 import { backendOf } from './proxy-backends.ts'
 import { ADMIN_PORT, CERTIFICATE_KINDS, PINS, servedFile } from './proxy-scripts.ts'
-import type { HttpsRoute } from './site.ts'
+import type { HttpsRoute } from '../model/site.ts'
 
 const CONNECTIONS_MAX = 8_192
 /** HAProxy 3.0 does not adapt its window, whose default allows 64 KiB of upload per round trip. */

@@ -1,13 +1,13 @@
 /** Adds the service that ends TLS to a project's model. See ADR 94. */
 import { SPLICED_PORTS } from '@mycelium/interface'
-import { composeNameOf } from '../compose-name.ts'
-import { OWN_FOLDER } from '../guest-scripts.ts'
-import type { ComposeModel, ComposePort, ProjectSource } from '../project-source.ts'
-import { HTTP_PORT } from '../read/web-ports.ts'
+import { composeNameOf } from '../apply/compose-name.ts'
+import { OWN_FOLDER } from '../apply/guest-scripts.ts'
+import type { ComposeModel, ComposePort, ProjectSource } from '../model/project-source.ts'
+import { HTTP_PORT } from '../model/web-ports.ts'
 import { backendOf, GUEST_HOST, PROXY_IMAGE, PROXY_SERVICE, publisherOf } from './proxy-backends.ts'
 import { proxyConfig } from './proxy-config.ts'
 import { CONFIG_VARIABLE, KEPT_FOLDER, START_SCRIPT } from './proxy-scripts.ts'
-import { HTTPS_PORT, type HttpsRoute } from './site.ts'
+import { HTTPS_PORT, type HttpsRoute } from '../model/site.ts'
 
 /** The guest's port for the spliced connections to each port of the shared address. */
 const SPLICED = [

@@ -1,4 +1,4 @@
-import { DNS_NAME, ROUTE_PATH } from './site.ts'
+import { DNS_NAME, ROUTE_PATH } from '../model/site.ts'
 
 /** A route before its names are known. */
 export interface WantedRoute {

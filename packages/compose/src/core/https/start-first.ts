@@ -1,7 +1,7 @@
 /** Decides whether a service's new container can run beside its old one. */
-import { tiesOf } from '../guest-model.ts'
-import type { ComposeModel, ComposeService } from '../project-source.ts'
-import { valueAt } from '../read/outline.ts'
+import { tiesOf } from '../apply/guest-model.ts'
+import type { ComposeModel, ComposeService } from '../model/project-source.ts'
+import { valueAt } from '../model/outline.ts'
 
 export function asksToStartFirst(service: ComposeService): boolean {
   return valueAt(service, 'deploy.update_config.order') === 'start-first'

@@ -1,14 +1,14 @@
 /** Turns a model that was written for a Docker host or an app store into one for a guest. */
-import { HTTPS_PORT, type HttpsSite } from '../https/site.ts'
-import type { ComposeModel } from '../project-source.ts'
+import { HTTPS_PORT, type HttpsSite } from '../model/site.ts'
+import type { ComposeModel } from '../model/project-source.ts'
 import type { Dialect } from './dialects/dialect.ts'
 import { moveToLanCard } from './lan-networks.ts'
-import { adoptProxyNetworks, withLegacyNames } from './networks.ts'
-import type { Outline, RemarksAt } from './outline.ts'
+import { adoptProxyNetworks, withLegacyNames } from '../model/networks.ts'
+import type { Outline, RemarksAt } from '../model/outline.ts'
 import { guessWebPorts, withClosedServices } from './reach.ts'
 import { leaveOutSystemPaths } from './system-paths.ts'
 import { tidyModel } from './tidy-model.ts'
-import { closedServicesOf, publishWebPorts, type WebPort } from './web-ports.ts'
+import { closedServicesOf, publishWebPorts, type WebPort } from '../model/web-ports.ts'
 
 interface Adaptation {
   readonly dialect: Dialect

@@ -3,17 +3,17 @@
  */
 import { advise, type Advised, prefixed } from '@mycelium/interface/errors'
 import { SERIAL_PATH } from '../../constants.ts'
-import { isPortRange, OPTIONAL_LABEL, optionalEntriesOf } from '../client-view.ts'
-import { asksForRollback } from '../failure-action.ts'
+import { isPortRange, OPTIONAL_LABEL, optionalEntriesOf } from '../status/client-view.ts'
+import { asksForRollback } from '../status/failure-action.ts'
 import { asksToStartFirst } from '../https/start-first.ts'
-import { guestSettingsOf } from '../kernel-settings.ts'
-import { HOST_MODE_OFFER } from '../lan-device.ts'
-import type { ComposeModel, ComposeService } from '../project-source.ts'
+import { guestSettingsOf } from '../apply/kernel-settings.ts'
+import { HOST_MODE_OFFER } from '../model/lan-device.ts'
+import type { ComposeModel, ComposeService } from '../model/project-source.ts'
 import { devicesOf } from '../serial/devices.ts'
 import { LAN_DRIVERS } from './lan-networks.ts'
-import { ELSEWHERE } from './move-paths.ts'
-import { checkExternalNetwork } from './networks.ts'
-import { type RemarksAt, valueAt } from './outline.ts'
+import { ELSEWHERE } from '../model/move-paths.ts'
+import { checkExternalNetwork } from '../model/networks.ts'
+import { type RemarksAt, valueAt } from '../model/outline.ts'
 
 const DEVICE = advise(
   'a device of one machine cannot move to another',

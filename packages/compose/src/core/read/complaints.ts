@@ -9,9 +9,9 @@ import {
   type Outline,
   remarksOn,
   type Spot,
-} from './outline.ts'
-import { remedyForUnset } from './secret-names.ts'
-import { firstByName, usesIn } from './variables.ts'
+} from '../model/outline.ts'
+import { remedyForUnset } from '../model/secret-names.ts'
+import { firstByName, usesIn } from '../model/variables.ts'
 
 export interface Complaints {
   /** The error output, with paths relative to the project directory. */

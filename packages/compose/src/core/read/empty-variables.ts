@@ -1,7 +1,7 @@
 /** Names the variable behind a refusal. Compose sees only the gap that an empty one leaves. */
 import { advise, type Advised, advisedOf, withoutRemedy } from '@mycelium/interface/errors'
-import type { Outline, OutlineEntry } from './outline.ts'
-import { assignmentsIn } from './variables.ts'
+import type { Outline, OutlineEntry } from '../model/outline.ts'
+import { assignmentsIn } from '../model/variables.ts'
 
 /** Matches an escaped `$`, or a variable that has no default or an empty one. */
 const BARE_USE = /\$(?:\$|\{([A-Za-z_]\w*)(?::?-)?\}|([A-Za-z_]\w*))/g

@@ -1,7 +1,7 @@
 /** Estimates how large a project's values become with their variables, before Compose tries it. */
 import { advise, type Advised } from '@mycelium/interface/errors'
-import type { Outline, OutlineEntry } from './outline.ts'
-import { usesIn } from './variables.ts'
+import type { Outline, OutlineEntry } from '../model/outline.ts'
+import { usesIn } from '../model/variables.ts'
 
 /** The maximum length of all values together. A large project has about 50 KB. */
 export const EXPANDED_LENGTH_MAX = 16_777_216

@@ -1,8 +1,8 @@
 /** Assigns each published port one fixed number, which the LAN can forward to. */
 import { advise } from '@mycelium/interface/errors'
-import type { ComposeModel, ComposePort, ProjectPort } from '../project-source.ts'
+import type { ComposeModel, ComposePort, ProjectPort } from '../model/project-source.ts'
 import { replicasOf } from './check-model.ts'
-import type { RemarksAt } from './outline.ts'
+import type { RemarksAt } from '../model/outline.ts'
 
 const FEWER_PORTS =
   'make its ranges smaller, or replace its ports by network_mode: host, and deploy it with ' +

@@ -1,9 +1,9 @@
 /** Decides where the guest keeps the directories that a file mounts from outside its project. */
-import { isWithin } from '../file-merge.ts'
-import type { ComposeModel, ComposeResource, ComposeService } from '../project-source.ts'
-import { mapValues } from './move-paths.ts'
-import type { KeyPath } from './outline.ts'
-import { literal, unescaped } from './variables.ts'
+import { isWithin } from '../apply/file-merge.ts'
+import type { ComposeModel, ComposeResource, ComposeService } from '../model/project-source.ts'
+import { mapValues } from '../model/move-paths.ts'
+import type { KeyPath } from '../model/outline.ts'
+import { literal, unescaped } from '../model/variables.ts'
 
 /** The guest's directory for them. It is outside the project's, so no build context has them. */
 const HOST_FOLDER = '/srv/host'

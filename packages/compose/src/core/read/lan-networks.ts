@@ -1,12 +1,12 @@
 /** Moves a file's `macvlan` or `ipvlan` network to the guest's card on the LAN. */
 import { advise } from '@mycelium/interface/errors'
 import { formatIpv4, parseIpv4Lenient } from '@mycelium/interface/ipv4'
-import { LAN_CARD } from '../lan-device.ts'
-import type { ComposeModel, ComposeResource, ComposeService } from '../project-source.ts'
-import { isIpv4Subnet } from '../subnets.ts'
-import { mapValues } from './move-paths.ts'
-import { joinedBy } from './networks.ts'
-import { type RemarksAt, valueAt } from './outline.ts'
+import { LAN_CARD } from '../model/lan-device.ts'
+import type { ComposeModel, ComposeResource, ComposeService } from '../model/project-source.ts'
+import { isIpv4Subnet } from '../apply/subnets.ts'
+import { mapValues } from '../model/move-paths.ts'
+import { joinedBy } from '../model/networks.ts'
+import { type RemarksAt, valueAt } from '../model/outline.ts'
 
 export const LAN_DRIVERS: readonly unknown[] = ['macvlan', 'ipvlan']
 

@@ -1,12 +1,12 @@
 /** Delivers the files that a template carries as text to the services that mount them. */
 import { advise } from '@mycelium/interface/errors'
-import { isWithin } from '../file-merge.ts'
-import { type ComposeModel, type ComposeResource, PROJECT_FOLDER } from '../project-source.ts'
+import { isWithin } from '../apply/file-merge.ts'
+import { type ComposeModel, type ComposeResource, PROJECT_FOLDER } from '../model/project-source.ts'
 import type { MadeFile } from './dialects/dialect.ts'
-import { mapValues } from './move-paths.ts'
-import type { RemarksAt } from './outline.ts'
-import { withVariables } from './placeholders.ts'
-import { literal, unescaped } from './variables.ts'
+import { mapValues } from '../model/move-paths.ts'
+import type { RemarksAt } from '../model/outline.ts'
+import { withVariables } from '../model/placeholders.ts'
+import { literal, unescaped } from '../model/variables.ts'
 
 export const modeOf = ({ text }: MadeFile): number => (text.startsWith('#!') ? 0o755 : 0o644)
 

@@ -1,6 +1,6 @@
 /** Masks secrets in Compose's output, which quotes values. */
-import type { Outline } from './outline.ts'
-import { assignmentsIn, settingsIn, usesIn } from './variables.ts'
+import type { Outline } from '../model/outline.ts'
+import { assignmentsIn, settingsIn, usesIn } from '../model/variables.ts'
 
 const SECRET_NAME = /pass|pwd?$|secret|key|token|salt|credential|auth|dsn/i
 /** The shortest secret that is masked. Shorter strings occur in any sentence. */

@@ -2,8 +2,8 @@
  * Decides whether an unset secret belongs to the project's own services. Only then is a random
  * value of any use. See ADR 0073.
  */
-import type { WantedPassword } from '../project-source.ts'
-import { entriesAt, type Outline } from './outline.ts'
+import type { WantedPassword } from '../model/project-source.ts'
+import { entriesAt, type Outline } from '../model/outline.ts'
 import {
   anyOf,
   formOf,
@@ -12,8 +12,8 @@ import {
   issuerWordsOf,
   secretKindOf,
   wordsOf,
-} from './secret-names.ts'
-import { settingsIn, usesIn } from './variables.ts'
+} from '../model/secret-names.ts'
+import { settingsIn, usesIn } from '../model/variables.ts'
 
 /** Matches the images of servers that take their own password from a setting. */
 const SERVER = anyOf(

@@ -1,7 +1,7 @@
 import { advise } from '@mycelium/interface/errors'
-import type { ComposeModel } from '../project-source.ts'
-import { entriesAt, type Remark, type Outline, remarksOn } from './outline.ts'
-import { assignmentsIn } from './variables.ts'
+import type { ComposeModel } from '../model/project-source.ts'
+import { entriesAt, type Remark, type Outline, remarksOn } from '../model/outline.ts'
+import { assignmentsIn } from '../model/variables.ts'
 
 interface Reading {
   readonly outline: Outline

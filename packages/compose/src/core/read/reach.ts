@@ -1,11 +1,11 @@
 /** Decides how browsers reach a project, and says so if they cannot. */
 import { toDo } from '@mycelium/interface/errors'
-import { isForLan } from '../lan-ports.ts'
-import { type ComposeModel, HOST_VARIABLE, type ProjectSource } from '../project-source.ts'
-import { mapValues } from './move-paths.ts'
-import { entriesAt, type Outline, type RemarksAt } from './outline.ts'
-import { exposedPortsOf, hasOwnProxy, proxyRoutesOf } from './proxy-routes.ts'
-import { isDatabasePort, type WebPort } from './web-ports.ts'
+import { isForLan } from '../model/lan-ports.ts'
+import { type ComposeModel, HOST_VARIABLE, type ProjectSource } from '../model/project-source.ts'
+import { mapValues } from '../model/move-paths.ts'
+import { entriesAt, type Outline, type RemarksAt } from '../model/outline.ts'
+import { exposedPortsOf, hasOwnProxy, proxyRoutesOf } from '../model/proxy-routes.ts'
+import { isDatabasePort, type WebPort } from '../model/web-ports.ts'
 
 const HTTPS_PORTS = [443, 8_443]
 

@@ -1,10 +1,10 @@
 /** Chooses the failover mode of a workload, and the size of its guest. */
 import { toDo } from '@mycelium/interface/errors'
-import type { ProjectSource } from '../project-source.ts'
+import type { ProjectSource } from '../model/project-source.ts'
 import { replicasOf } from './check-model.ts'
-import { valueAt } from './outline.ts'
+import { valueAt } from '../model/outline.ts'
 import { heapMebibytesOf, tmpfsMebibytesOf } from './stated-memory.ts'
-import type { Survival } from './survival-costs.ts'
+import type { Survival } from '../model/survival-costs.ts'
 
 /** A Compose service or a Kubernetes container. */
 export interface Workload {

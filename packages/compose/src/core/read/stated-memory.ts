@@ -1,5 +1,5 @@
 /** Finds the memory that a service's settings ask for, apart from its limit. */
-import type { ComposeService } from '../project-source.ts'
+import type { ComposeService } from '../model/project-source.ts'
 
 const MEBIBYTE = 2 ** 20
 const UNITS: Readonly<Record<string, number>> = { k: 2 ** 10, m: 2 ** 20, g: 2 ** 30, t: 2 ** 40 }

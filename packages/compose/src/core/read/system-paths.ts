@@ -1,7 +1,7 @@
 /** Leaves out the parts of a host's system that files mount for a feature that is optional. */
-import type { ComposeModel } from '../project-source.ts'
-import { mapValues } from './move-paths.ts'
-import { type RemarksAt, valueAt } from './outline.ts'
+import type { ComposeModel } from '../model/project-source.ts'
+import { mapValues } from '../model/move-paths.ts'
+import { type RemarksAt, valueAt } from '../model/outline.ts'
 
 /** The paths that are left out, each with what the service then lacks. */
 const LEFT_OUT: readonly (readonly [RegExp, string])[] = [

@@ -1,12 +1,17 @@
 /** Fills in what files leave to the installer: passwords and the project's address. */
 import { advise } from '@mycelium/interface/errors'
-import { HOST_VARIABLE, type WantedPassword } from '../project-source.ts'
+import { HOST_VARIABLE, type WantedPassword } from '../model/project-source.ts'
 import type { TemplateVariables } from './dialects/dialect.ts'
-import { type Remark, type Outline, remarksOn } from './outline.ts'
+import { type Remark, type Outline, remarksOn } from '../model/outline.ts'
 import { SecretOwners } from './own-secrets.ts'
-import { HOST_MARK, markOf } from './placeholders.ts'
-import { GENERATED, isGeneratedByName, isPasswordName, remedyForUnset } from './secret-names.ts'
-import { assignmentsIn, settingsIn, usesIn } from './variables.ts'
+import { HOST_MARK, markOf } from '../model/placeholders.ts'
+import {
+  GENERATED,
+  isGeneratedByName,
+  isPasswordName,
+  remedyForUnset,
+} from '../model/secret-names.ts'
+import { assignmentsIn, settingsIn, usesIn } from '../model/variables.ts'
 
 export interface FilledTemplate {
   /** Variables for Compose. Values that only the guest knows are placeholders. */

@@ -1,5 +1,5 @@
-import type { ComposeModel } from '../project-source.ts'
-import { mapValues } from './move-paths.ts'
+import type { ComposeModel } from '../model/project-source.ts'
+import { mapValues } from '../model/move-paths.ts'
 
 /** Keys that Compose has already resolved. They name files or choices that the guest lacks. */
 const SPENT_KEYS = ['profiles', 'develop', 'env_file', 'label_file', 'extends']

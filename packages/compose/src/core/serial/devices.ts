@@ -1,7 +1,7 @@
 /** Finds the serial devices that a model names, and the machines that have them. See ADR 149. */
 import { advise, type Advised } from '@mycelium/interface/errors'
 import { SERIAL_PATH } from '../../constants.ts'
-import type { ComposeModel, ComposeService, ProjectSource } from '../project-source.ts'
+import type { ComposeModel, ComposeService, ProjectSource } from '../model/project-source.ts'
 
 /** The guest's directory of ports. It has as many as a project may have devices. */
 export const PORTS_FOLDER = '/run/serial'

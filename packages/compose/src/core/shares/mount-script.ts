@@ -1,6 +1,6 @@
 /** Generates the script with which the guest mounts shares. */
-import { quoted } from '../guest-scripts.ts'
-import { mountPointOf, type ShareMount, MOUNTED_FOLDER } from './share-mount.ts'
+import { quoted } from '../apply/guest-scripts.ts'
+import { mountPointOf, type ShareMount, MOUNTED_FOLDER } from '../model/share-mount.ts'
 
 /** How long a server has to accept a connection. The kernel alone would try for minutes. */
 const CONNECT_SECONDS_MAX = 5

@@ -1,11 +1,16 @@
 /** Finds the share that a Compose volume of type `nfs` or `cifs` names. */
 import { advise } from '@mycelium/interface/errors'
 import { KEPT_OPTION } from '../../constants.ts'
-import type { ComposeResource } from '../project-source.ts'
-import type { Remarks } from '../read/outline.ts'
-import { unescaped } from '../read/variables.ts'
-import { formatShareUrl, parseShareUrl, pathBelow, type ShareLocation } from './share-location.ts'
-import type { KnownShare } from './share-mount.ts'
+import type { ComposeResource } from '../model/project-source.ts'
+import type { Remarks } from '../model/outline.ts'
+import { unescaped } from '../model/variables.ts'
+import {
+  formatShareUrl,
+  parseShareUrl,
+  pathBelow,
+  type ShareLocation,
+} from '../model/share-location.ts'
+import type { KnownShare } from '../model/share-mount.ts'
 
 /** A path in a share. */
 export interface PlaceOnShare {

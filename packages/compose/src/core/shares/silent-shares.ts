@@ -1,7 +1,7 @@
 /** Finds the shares whose servers do not answer the guest, and describes them. */
-import { OWN_FOLDER } from '../guest-scripts.ts'
+import { OWN_FOLDER } from '../apply/guest-scripts.ts'
 import { problemsIn } from './mount-script.ts'
-import { shareNameOf } from './share-mount.ts'
+import { shareNameOf } from '../model/share-mount.ts'
 
 const MARK = 'share:'
 /** The usage probe sees the guest's /srv as /disk. */

@@ -1,11 +1,11 @@
 /** Rewrites the mounts of a model that lie on shares to the guest's paths for those shares. */
 import { advise } from '@mycelium/interface/errors'
-import type { ComposeModel, ComposeMount, ComposeResource } from '../project-source.ts'
-import { mapValues } from '../read/move-paths.ts'
-import { type Remarks, type RemarksAt, valueAt } from '../read/outline.ts'
-import { literal, unescaped } from '../read/variables.ts'
-import { pathBelow } from './share-location.ts'
-import { keyOf, type KnownShare, SHARES_FOLDER, type ShareUse } from './share-mount.ts'
+import type { ComposeModel, ComposeMount, ComposeResource } from '../model/project-source.ts'
+import { mapValues } from '../model/move-paths.ts'
+import { type Remarks, type RemarksAt, valueAt } from '../model/outline.ts'
+import { literal, unescaped } from '../model/variables.ts'
+import { pathBelow } from '../model/share-location.ts'
+import { keyOf, type KnownShare, SHARES_FOLDER, type ShareUse } from '../model/share-mount.ts'
 import { isShareVolume, type PlaceOnShare, placeOfVolume } from './share-volumes.ts'
 
 export interface ShareChoices {

@@ -1,8 +1,8 @@
 /** Decides from a series of observations whether a version of a project works. */
-import { PATIENCE_MS, type Unanswered } from '../client-view.ts'
-import { conditionOf } from '../project-health.ts'
-import { QUIET_MS } from '../restarts.ts'
-import { isAwaitingBoot, type ServiceStatus } from '../service-status.ts'
+import { PATIENCE_MS, type Unanswered } from '../status/client-view.ts'
+import { conditionOf } from '../status/project-health.ts'
+import { QUIET_MS } from '../status/restarts.ts'
+import { isAwaitingBoot, type ServiceStatus } from '../status/service-status.ts'
 
 /** All must be well for this long. A probe needs up to 45 s to report a silent port. */
 const STEADY_MS_MIN = 60_000

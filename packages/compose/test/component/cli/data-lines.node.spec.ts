@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { dataLines } from '../../../src/component/cli/data-lines.ts'
-import { envLine } from '../../../src/core/read/variables.ts'
+import { envLine } from '../../../src/core/model/variables.ts'
 import { readProject } from '../../../src/index.ts'
 
 it('a plan names empty volumes and bind mounts, and Compose reads printed passwords', async () => {

@@ -1,9 +1,9 @@
 /** Tests deploys from a repository, with real git and Compose, and a fake guest. */
 import { useBundleAsProgram } from '@mycelium/test-support/own-program'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
-import { AUTHORITIES_LENGTH_MAX } from '../../../src/component/git/schemas.ts'
+import { AUTHORITIES_LENGTH_MAX } from '../../../src/component/schemas/git.ts'
 import { GIT_CREDENTIAL } from '../../../src/component/git/secret.ts'
-import { projectLines } from '../../../src/component/project-lines.ts'
+import { projectLines } from '../../../src/component/status/project-lines.ts'
 import { ProjectStore } from '../../../src/component/store.ts'
 import { name, OTHER, useSharedState } from '../projects-kit.ts'
 import { ANN, CANNOT_FETCH, GitKit, NEEDS, shopWith } from './git-kit.ts'

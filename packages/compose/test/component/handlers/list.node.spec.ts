@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { projectLines } from '../../../src/component/project-lines.ts'
-import { QUIET_MS } from '../../../src/core/restarts.ts'
+import { projectLines } from '../../../src/component/status/project-lines.ts'
+import { QUIET_MS } from '../../../src/core/status/restarts.ts'
 import { deployed, name, type ProjectsKit, useSharedState } from '../projects-kit.ts'
 
 useSharedState()

@@ -9,7 +9,7 @@ import * as z from 'zod'
 import { type CertificatesOfProjects, DOMAIN_KEY } from '../../../src/component/index.ts'
 import { ProjectStore } from '../../../src/component/store.ts'
 import { PROXY_SERVICE } from '../../../src/core/https/proxy-backends.ts'
-import { chosenNameOf } from '../../../src/core/https/site.ts'
+import { chosenNameOf } from '../../../src/core/model/site.ts'
 import { sourceOf } from '../../engine/engine-kit.ts'
 import { name, ProjectsKit, useSharedState } from '../projects-kit.ts'
 

@@ -4,8 +4,8 @@ import {
   joinRequestsOf,
   withPrivateNetworks,
 } from '../../../src/component/private-networks/model.ts'
-import { adoptProxyNetworks } from '../../../src/core/read/networks.ts'
-import { planSubnets } from '../../../src/core/subnets.ts'
+import { adoptProxyNetworks } from '../../../src/core/model/networks.ts'
+import { planSubnets } from '../../../src/core/apply/subnets.ts'
 
 const modelOf = (scale: number, name = 'data') => ({
   services: {

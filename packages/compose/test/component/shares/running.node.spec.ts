@@ -8,8 +8,8 @@ import {
 import { createShares } from '../../../src/component/shares/running.ts'
 import { SHARE_PASSWORD } from '../../../src/component/shares/secret.ts'
 import { ShareStore } from '../../../src/component/shares/store.ts'
-import type { ProjectSource } from '../../../src/core/project-source.ts'
-import { SHARES_FOLDER } from '../../../src/core/shares/share-mount.ts'
+import type { ProjectSource } from '../../../src/core/model/project-source.ts'
+import { SHARES_FOLDER } from '../../../src/core/model/share-mount.ts'
 import { sourceOf } from '../../engine/engine-kit.ts'
 import { OTHER, ProjectsKit, useSharedState } from '../projects-kit.ts'
 

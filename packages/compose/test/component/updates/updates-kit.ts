@@ -1,7 +1,7 @@
 /** A deployed project with the services `web` and `db`, whose component runs its loops. */
 import { expect } from 'vitest'
 import { type ProjectRecord, ProjectStore } from '../../../src/component/store.ts'
-import type { ComposeService } from '../../../src/core/project-source.ts'
+import type { ComposeService } from '../../../src/core/model/project-source.ts'
 import type { Part } from '../../../src/core/updates/schedule.ts'
 import { sourceOf } from '../../engine/engine-kit.ts'
 import { name, ProjectsKit } from '../projects-kit.ts'

@@ -1,6 +1,6 @@
 import { advisedOf } from '@mycelium/interface/errors'
 import { expect, it } from 'vitest'
-import type { ComposeModel } from '../../../src/core/project-source.ts'
+import type { ComposeModel } from '../../../src/core/model/project-source.ts'
 import { moveToLanCard } from '../../../src/core/read/lan-networks.ts'
 
 function move(model: ComposeModel) {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { SecretOwners } from '../../../src/core/read/own-secrets.ts'
-import { remedyForUnset } from '../../../src/core/read/secret-names.ts'
+import { remedyForUnset } from '../../../src/core/model/secret-names.ts'
 import { outlineYaml } from '../../../src/read/outline-yaml.ts'
 
 /** The settings of each service, whose name is also its image. `NAME` alone is `NAME=${NAME}`. */

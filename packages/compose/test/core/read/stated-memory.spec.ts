@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { ComposeService } from '../../../src/core/project-source.ts'
+import type { ComposeService } from '../../../src/core/model/project-source.ts'
 import { heapMebibytesOf, tmpfsMebibytesOf } from '../../../src/core/read/stated-memory.ts'
 
 it.each<[ComposeService, number]>([

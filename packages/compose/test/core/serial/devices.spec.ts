@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { assignDevices, serialPathsOf, withSerialPorts } from '../../../src/core/serial/devices.ts'
-import type { ProjectSource } from '../../../src/core/project-source.ts'
+import type { ProjectSource } from '../../../src/core/model/project-source.ts'
 
 const [USB, ACM] = ['/dev/ttyUSB0', '/dev/ttyACM0']
 

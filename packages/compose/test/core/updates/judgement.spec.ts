@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { ServiceStatus } from '../../../src/core/service-status.ts'
+import type { ServiceStatus } from '../../../src/core/status/service-status.ts'
 import { Judgement, type Observation } from '../../../src/core/updates/judgement.ts'
 
 const ANSWERING = { silent: [], late: [], unheld: [] }

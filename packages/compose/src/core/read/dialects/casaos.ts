@@ -1,5 +1,5 @@
 /** CasaOS apps have their metadata under `x-casaos`, and keep their data below `/DATA`. */
-import { entriesAt } from '../outline.ts'
+import { entriesAt } from '../../model/outline.ts'
 import type { Dialect, Template } from './dialect.ts'
 
 export function readCasaOs({ outline, variables }: Template): Dialect | undefined {

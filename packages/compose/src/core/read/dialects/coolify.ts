@@ -3,14 +3,20 @@
  * inline, and do not declare their volumes.
  */
 import type { WantedRoute } from '../../https/route-option.ts'
-import type { HttpsSite } from '../../https/site.ts'
-import type { ComposeModel } from '../../project-source.ts'
-import { mapValues } from '../move-paths.ts'
-import { entriesAt, type Outline, type OutlineEntry, partsAt, type Spot } from '../outline.ts'
-import { authorityOf, HOST_MARK } from '../placeholders.ts'
-import { GENERATED, isPasswordName } from '../secret-names.ts'
-import { type Setting, settingsIn, usesIn } from '../variables.ts'
-import { HTTP_PORT, PortPicker, type WebPort } from '../web-ports.ts'
+import type { HttpsSite } from '../../model/site.ts'
+import type { ComposeModel } from '../../model/project-source.ts'
+import { mapValues } from '../../model/move-paths.ts'
+import {
+  entriesAt,
+  type Outline,
+  type OutlineEntry,
+  partsAt,
+  type Spot,
+} from '../../model/outline.ts'
+import { authorityOf, HOST_MARK } from '../../model/placeholders.ts'
+import { GENERATED, isPasswordName } from '../../model/secret-names.ts'
+import { type Setting, settingsIn, usesIn } from '../../model/variables.ts'
+import { HTTP_PORT, PortPicker, type WebPort } from '../../model/web-ports.ts'
 import type { Dialect, MadeFile, Template } from './dialect.ts'
 
 /** The keys of a service that Coolify adds, and that Compose would reject. */

@@ -1,10 +1,10 @@
 /** A dialect is what an app store adds to Compose's format. See ADR 0072. */
 import type { WantedRoute } from '../../https/route-option.ts'
-import type { HttpsSite } from '../../https/site.ts'
-import type { ComposeModel, ProjectFile, WantedPassword } from '../../project-source.ts'
-import type { Outline, Remarks, Spot } from '../outline.ts'
-import { markOf } from '../placeholders.ts'
-import type { WebPort } from '../web-ports.ts'
+import type { HttpsSite } from '../../model/site.ts'
+import type { ComposeModel, ProjectFile, WantedPassword } from '../../model/project-source.ts'
+import type { Outline, Remarks, Spot } from '../../model/outline.ts'
+import { markOf } from '../../model/placeholders.ts'
+import type { WebPort } from '../../model/web-ports.ts'
 
 /** The longest password that a daemon generates. */
 const LENGTH_MAX = 4_096

@@ -1,5 +1,5 @@
 /** Expands the `${…}` in the texts of a Dokploy template: its variables, and its generators. */
-import type { WantedPassword } from '../../project-source.ts'
+import type { WantedPassword } from '../../model/project-source.ts'
 import type { TemplateVariables } from './dialect.ts'
 
 /** Stands for a generated domain, until it is known which port the domain leads to. */

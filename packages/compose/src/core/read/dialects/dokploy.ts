@@ -1,11 +1,11 @@
 /** Dokploy's templates have their variables, files and domains in `template.toml`. */
 import { advise } from '@mycelium/interface/errors'
-import { entriesAt, valueAt } from '../outline.ts'
-import { authorityOf, HOST_MARK } from '../placeholders.ts'
-import { isGeneratedByName } from '../secret-names.ts'
+import { entriesAt, valueAt } from '../../model/outline.ts'
+import { authorityOf, HOST_MARK } from '../../model/placeholders.ts'
+import { isGeneratedByName } from '../../model/secret-names.ts'
 import { parseToml } from '../toml.ts'
-import { usesIn } from '../variables.ts'
-import { HTTP_PORT, PortPicker, type WebPort } from '../web-ports.ts'
+import { usesIn } from '../../model/variables.ts'
+import { HTTP_PORT, PortPicker, type WebPort } from '../../model/web-ports.ts'
 import type { Dialect, Template } from './dialect.ts'
 import { DokployValues, DOMAIN_MARK, UNKNOWN_MARK } from './dokploy-values.ts'
 

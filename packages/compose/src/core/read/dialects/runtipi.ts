@@ -1,10 +1,10 @@
 /** Runtipi apps have their port and their settings in `config.json`, and join a shared network. */
 import { advise } from '@mycelium/interface/errors'
-import type { ComposeModel } from '../../project-source.ts'
-import { mapValues } from '../move-paths.ts'
-import { entriesAt, partsAt, valueAt } from '../outline.ts'
-import { authorityOf, HOST_MARK } from '../placeholders.ts'
-import type { WebPort } from '../web-ports.ts'
+import type { ComposeModel } from '../../model/project-source.ts'
+import { mapValues } from '../../model/move-paths.ts'
+import { entriesAt, partsAt, valueAt } from '../../model/outline.ts'
+import { authorityOf, HOST_MARK } from '../../model/placeholders.ts'
+import type { WebPort } from '../../model/web-ports.ts'
 import { type Dialect, renderTemplates, type Template } from './dialect.ts'
 
 const NETWORK = 'tipi_main_network'

@@ -3,12 +3,12 @@
  * variables in `exports.sh`. No script of an app is run.
  */
 import { advise } from '@mycelium/interface/errors'
-import type { ComposeModel, ComposeService } from '../../project-source.ts'
-import { withAliases } from '../networks.ts'
-import { entriesAt, valueAt } from '../outline.ts'
-import { HOST_MARK } from '../placeholders.ts'
-import { usesIn } from '../variables.ts'
-import { closedServicesOf, type WebPort } from '../web-ports.ts'
+import type { ComposeModel, ComposeService } from '../../model/project-source.ts'
+import { withAliases } from '../../model/networks.ts'
+import { entriesAt, valueAt } from '../../model/outline.ts'
+import { HOST_MARK } from '../../model/placeholders.ts'
+import { usesIn } from '../../model/variables.ts'
+import { closedServicesOf, type WebPort } from '../../model/web-ports.ts'
 import { type Dialect, renderTemplates, type Template } from './dialect.ts'
 
 const PROXY = 'app_proxy'

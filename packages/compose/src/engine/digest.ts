@@ -1,5 +1,0 @@
-import { createHash } from 'node:crypto'
-import type { Digest } from '../core/guest-model.ts'
-
-export const digest: Digest = (value) =>
-  createHash('sha256').update(JSON.stringify(value)).digest('hex')
