@@ -9,7 +9,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { KUBERNETES_DROP_IN_PATH } from '../../packages/component/src/paths.ts'
+import { KUBERNETES_DROP_IN_PATH } from '../../packages/component/src/machine/paths.ts'
 import { NEEDRESTART_FILE, renderUnit } from '../../components/setup/src/core/systemd-unit.ts'
 import { IS_LONG_FORM } from '../../test-support/long-form.ts'
 import { missingTools, root } from '../../test-support/system.ts'

@@ -27,7 +27,7 @@ export const SMOKE: readonly string[] = packageTests(
   'bridge/test/pairing.node',
   'ceph/test/client.node',
   'cni/test/hubs.node',
-  'component/test/lifetime.node',
+  'component/test/cli/lifetime.node',
   'compose/test/component/deploy/deploy.node',
   'consensus/test/component/bootstrap.node',
   'csi/test/node-plugin.node',

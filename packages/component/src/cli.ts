@@ -1,5 +1,5 @@
 /** The building blocks for a component's command-line interface. */
-export { readBounded } from './cli/bounded-file.ts'
+export { readBounded } from './machine/bounded-file.ts'
 export { checkArgument } from './cli/checked-argument.ts'
 export type {
   Act,

@@ -9,12 +9,12 @@ import { addAbortSignal, type Duplex } from 'node:stream'
 import { type AskOptions, connectIfRemote, SILENCE_MS_MAX, unansweredBy } from './client/ask.ts'
 import { askingForNames, publishNames } from './client/learned-names.ts'
 import type { RemoteConnection } from './client/remote-connection.ts'
-import { type Failure, RemoteError } from './client/remote-error.ts'
-import type { Conversation } from './command-spec.ts'
+import { type Failure, RemoteError } from './commands/remote-error.ts'
+import type { Conversation } from './commands/command-spec.ts'
 import { SilentError } from './errors.ts'
-import { FramedSocket } from './framed-socket.ts'
+import { FramedSocket } from './commands/framed-socket.ts'
 
-export { FRAME_BYTES_MAX, FramedSocket } from './framed-socket.ts'
+export { FRAME_BYTES_MAX, FramedSocket } from './commands/framed-socket.ts'
 
 export interface ConverseOptions extends AskOptions {
   /** Handles one message; the next waits until it is done. An error from it ends the command. */

@@ -18,7 +18,7 @@ export { METRICS_TYPE, renderMetrics } from './host/metrics.ts'
 export { secretsComponent } from './secrets/component.ts'
 export { RefusalAudit, type RefusalAuditDeps } from './host/refusal-audit.ts'
 export { exitCodeOf, explainWith, messageWithRemedy } from './host/failures.ts'
-export { COMPONENT_PATH } from './host/admin/routes.ts'
+export { COMPONENT_PATH } from './admin/routes.ts'
 export {
   type AdminDeps,
   type AdminServer,
@@ -27,6 +27,6 @@ export {
   type RemoteDeps,
   serveRemote,
   startAdminServer,
-} from './host/admin/server.ts'
-export { CONVERSATIONS_MAX } from './host/admin/stream-limit.ts'
-export { openApiDocument } from './host/admin/openapi.ts'
+} from './admin/server.ts'
+export { CONVERSATIONS_MAX } from './admin/stream-limit.ts'
+export { openApiDocument } from './admin/openapi.ts'

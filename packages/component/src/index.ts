@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-export type { Advice } from './advice.ts'
+export type { Advice } from './cli/advice.ts'
 export {
   type Call,
   CallClient,
@@ -11,7 +11,7 @@ export {
   type CallMessage,
   type CallPipe,
   serveCalls,
-} from './call-channel.ts'
+} from './toolkit/call-channel.ts'
 export type { Act, Action, AddCommand, CommandContext } from './cli/context.ts'
 export { isAnswering } from './client/answering.ts'
 export { ask, askCommand, type AskOptions, type HttpAnswer } from './client/ask.ts'
@@ -31,7 +31,7 @@ export {
 } from './client/remote-target.ts'
 export { readAddresses, saveGivenAddresses } from './client/context-addresses.ts'
 export { ADDRESSES_MAX, type Login, loginSchema, readContext } from './client/context-file.ts'
-export { EXIT_CODE_STATUSES, type Failure, RemoteError } from './client/remote-error.ts'
+export { EXIT_CODE_STATUSES, type Failure, RemoteError } from './commands/remote-error.ts'
 export { type ClientRequest, onRequest } from './client/requests.ts'
 export type {
   Authority,
@@ -45,7 +45,7 @@ export type {
   OptionsOf,
   ResultOf,
   Where,
-} from './command-spec.ts'
+} from './commands/command-spec.ts'
 export {
   base64,
   name,
@@ -62,7 +62,7 @@ export {
   placementRules,
   ruleTerm,
   unixSeconds,
-} from './command-values.ts'
+} from './commands/command-values.ts'
 export {
   type Departure,
   type DrainHooks,
@@ -71,13 +71,13 @@ export {
   isDrained,
   type Loss,
   type Maintenance,
-} from './departure.ts'
+} from './services/departure.ts'
 export {
   OLD_PROCESSES_SERVICE,
   type Renewal,
   type RenewalHook,
   type RenewalInit,
-} from './renewal.ts'
+} from './services/renewal.ts'
 export {
   type HaltOrder,
   joinProgress,
@@ -86,13 +86,13 @@ export {
   type ShutdownPhase,
   type ShutdownProgress,
   type ShutdownStep,
-} from './shutdown.ts'
-export type { CommandTracer, TracedCommand } from './command-tracer.ts'
-export { checkReleases, findEarlierMember } from './check-releases.ts'
-export { requirePrograms } from './programs.ts'
-export { isFullNode, requireFullNode } from './full-node.ts'
-export { diskFault, type DiskFaultKind, isDiskFault } from './disk-faults.ts'
-export { examine, type Examined } from './complaint.ts'
+} from './services/shutdown.ts'
+export type { CommandTracer, TracedCommand } from './services/command-tracer.ts'
+export { checkReleases, findEarlierMember } from './toolkit/check-releases.ts'
+export { requirePrograms } from './machine/programs.ts'
+export { isFullNode, requireFullNode } from './toolkit/full-node.ts'
+export { diskFault, type DiskFaultKind, isDiskFault } from './toolkit/disk-faults.ts'
+export { examine, type Examined } from './commands/complaint.ts'
 export {
   type Component,
   type CreateComponent,
@@ -107,14 +107,14 @@ export {
   type StatusPart,
   type SupportInit,
   type Words,
-} from './component.ts'
+} from './contract/component.ts'
 export type {
   Configuration,
   NetworkSettings,
   SettingsEffect,
   SettingsTry,
   SettingValues,
-} from './configuration.ts'
+} from './services/configuration.ts'
 export {
   EXIT_CONFLICT,
   EXIT_FAILED,
@@ -163,7 +163,7 @@ export {
   NODE_COMMANDS,
   type NodeCommands,
   type NodeStatus,
-} from './node-commands.ts'
+} from './commands/node-commands.ts'
 export type {
   Directory,
   KnownOffer,
@@ -176,7 +176,7 @@ export type {
   SharedState,
   StateService,
   Workload,
-} from './node-context.ts'
+} from './contract/node-context.ts'
 export type {
   Actor,
   ActorOptions,
@@ -186,16 +186,16 @@ export type {
   RemoteCall,
   RemoteCaller,
   ServeCommands,
-} from './remote-caller.ts'
-export { acquireLock, type Lock, type LockDeps, type LockOptions } from './lock.ts'
+} from './commands/remote-caller.ts'
+export { acquireLock, type Lock, type LockDeps, type LockOptions } from './machine/lock.ts'
 export {
   type Directories,
   directoriesOf,
   type DirectoryUse,
   type NamedDirectory,
-} from './directories.ts'
-export { isReachable } from './reachability.ts'
-export { makeOwnFolder, sweepOwnFolders, SWEPT_MAX } from './own-folder.ts'
+} from './services/directories.ts'
+export { isReachable } from './toolkit/reachability.ts'
+export { makeOwnFolder, sweepOwnFolders, SWEPT_MAX } from './machine/own-folder.ts'
 export {
   KUBERNETES_DROP_IN_PATH,
   type Paths,
@@ -206,17 +206,21 @@ export {
   SOCKET_BYTES_MAX,
   socketIn,
   systemPaths,
-} from './paths.ts'
-export { PortError } from './port-error.ts'
-export { ReconcileLoop, type ReconcileLoopDeps, type ReconcileLoopInit } from './reconcile-loop.ts'
-export { relay, type RelayInit } from './relay.ts'
+} from './machine/paths.ts'
+export { PortError } from './machine/port-error.ts'
+export {
+  ReconcileLoop,
+  type ReconcileLoopDeps,
+  type ReconcileLoopInit,
+} from './toolkit/reconcile-loop.ts'
+export { relay, type RelayInit } from './toolkit/relay.ts'
 export type {
   CommandOutline,
   ComponentLoader,
   ComponentOutline,
   LoadedComponent,
   Supplier,
-} from './component-loader.ts'
+} from './services/component-loader.ts'
 export type {
   Release,
   ReleaseLedger,
@@ -224,8 +228,8 @@ export type {
   ReleaseTry,
   StoredFormats,
   TrustedKeys,
-} from './releases.ts'
-export { mayWriteFormat, offersOfFormats } from './later-formats.ts'
+} from './services/releases.ts'
+export { mayWriteFormat, offersOfFormats } from './toolkit/later-formats.ts'
 export { explainError, firstOf, NEEDS_FULL_NODE, type RemedyOf, withRemedy } from './remedy.ts'
 export type {
   Check,
@@ -238,7 +242,7 @@ export type {
   Naming,
   Promotions,
   RunningComponent,
-} from './running-component.ts'
+} from './contract/running-component.ts'
 export {
   type Caller,
   callerOf,
@@ -246,8 +250,8 @@ export {
   type ServiceKey,
   type ServicesOf,
   STATE_SERVICE,
-} from './service-key.ts'
-export { Secret } from './secret.ts'
+} from './contract/service-key.ts'
+export { Secret } from './cli/secret.ts'
 export {
   type ConfigOf,
   type Configured,
@@ -257,8 +261,8 @@ export {
   textList,
   wholeNumber,
   yesOrNo,
-} from './settings.ts'
-export { readStateFile, writeStateFile } from './state-file.ts'
+} from './contract/settings.ts'
+export { readStateFile, writeStateFile } from './machine/state-file.ts'
 export type {
   Approval,
   ApprovalSubject,
@@ -269,5 +273,5 @@ export type {
   Judge,
   Standing,
   Trust,
-} from './trust.ts'
+} from './services/trust.ts'
 export type { HeavyJob, HeavyWork } from './core/heavy-work.ts'

@@ -20,4 +20,4 @@ export type {
   PeerRule,
   TransportDeps,
   TransportLimits,
-} from './peers/rule.ts'
+} from './contract/peer-rule.ts'

@@ -1,5 +1,5 @@
 import type * as z from 'zod'
-import { examine } from '../complaint.ts'
+import { examine } from '../commands/complaint.ts'
 import { UsageError } from '../errors.ts'
 
 /**

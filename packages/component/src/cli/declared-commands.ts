@@ -1,6 +1,6 @@
 /** Generates the CLI of a component that has none from its command schemas. */
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import type { CommandSpecs } from '../command-spec.ts'
+import type { CommandSpecs } from '../commands/command-spec.ts'
 import type { AddCommand } from './context.ts'
 import { inOneLine } from './escape.ts'
 import { definePlainCommand } from './plain-commands.ts'

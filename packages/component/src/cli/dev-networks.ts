@@ -3,8 +3,8 @@ import { readFile, readlink, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { isAnswering } from '../client/answering.ts'
-import { isOurs, makeOwnFolder, namesIn, sweepOwnFolders } from '../own-folder.ts'
-import { socketIn } from '../paths.ts'
+import { isOurs, makeOwnFolder, namesIn, sweepOwnFolders } from '../machine/own-folder.ts'
+import { socketIn } from '../machine/paths.ts'
 
 const PREFIX = 'mycelium-dev-'
 /** The name of the symlink to the data directory, if the network keeps its data elsewhere. */

@@ -1,7 +1,7 @@
-import type { Advice } from '../advice.ts'
-import type { NodeStatus } from '../node-commands.ts'
-import type { Paths } from '../paths.ts'
-import type { TrustedKeys } from '../releases.ts'
+import type { Advice } from './advice.ts'
+import type { NodeStatus } from '../commands/node-commands.ts'
+import type { Paths } from '../machine/paths.ts'
+import type { TrustedKeys } from '../services/releases.ts'
 
 /** Configuration values and their origin: a file path, an environment variable or a flag. */
 export interface ConfigSource {

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import type { Command } from 'commander'
 import { BRIDGE_PREFIX, REMOTE_PREFIX } from '../client/remote-target.ts'
 import { UsageError } from '../errors.ts'
-import { type Paths, resolvePaths } from '../paths.ts'
+import { type Paths, resolvePaths } from '../machine/paths.ts'
 
 /** The options that select a node. */
 export interface NodeOptions {

@@ -2,7 +2,7 @@
 import { Argument, type Command, Option } from 'commander'
 import type * as z from 'zod'
 import { clientOf } from '../client/client.ts'
-import type { CommandSpec, CommandSpecs, OptionsOf, ResultOf } from '../command-spec.ts'
+import type { CommandSpec, CommandSpecs, OptionsOf, ResultOf } from '../commands/command-spec.ts'
 import { EXIT_FAILED, EXIT_OK } from '../constants.ts'
 import { checkArgument } from './checked-argument.ts'
 import type { Act, CommandContext } from './context.ts'

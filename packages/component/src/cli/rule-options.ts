@@ -1,6 +1,6 @@
 /** The options `--require`, `--prefer`, `--avoid` and `--sites`. */
 import { type Command, Option } from 'commander'
-import { ruleTerm } from '../command-values.ts'
+import { ruleTerm } from '../commands/command-values.ts'
 import type { PlacementRules } from '../core/placement-rules.ts'
 import { checkArgument } from './checked-argument.ts'
 

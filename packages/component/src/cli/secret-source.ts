@@ -3,8 +3,8 @@ import { open } from 'node:fs/promises'
 import type { AbortOptions } from '@mycelium/interface'
 import { decodeText, tokensIn, unquoted } from '../core/typed-text.ts'
 import { codeOf, UsageError } from '../errors.ts'
-import { pathIn } from '../paths.ts'
-import { Secret } from '../secret.ts'
+import { pathIn } from '../machine/paths.ts'
+import { Secret } from './secret.ts'
 
 /** The maximum size of a token or passphrase. Real ones are far shorter. */
 const SECRET_BYTES_MAX = 8_192

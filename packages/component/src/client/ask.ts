@@ -6,7 +6,7 @@ import type { AbortOptions } from '@mycelium/interface'
 import { CODE_OF_UNCODED } from '../constants.ts'
 import { NoAnswerError, NotReadyError, NotRunningError, SilentError } from '../errors.ts'
 import { askingForNames, publishNames } from './learned-names.ts'
-import { type Failure, RemoteError } from './remote-error.ts'
+import { type Failure, RemoteError } from '../commands/remote-error.ts'
 import type { RemoteConnection } from './remote-connection.ts'
 import { BRIDGE_PREFIX, isRemote } from './remote-target.ts'
 

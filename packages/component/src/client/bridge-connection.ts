@@ -4,9 +4,9 @@ import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 import { connect, type Socket } from 'node:net'
 import { Duplex } from 'node:stream'
-import { FramedSocket } from '../framed-socket.ts'
+import { FramedSocket } from '../commands/framed-socket.ts'
 import type { RemoteConnection } from './remote-connection.ts'
-import { type Failure, RemoteError } from './remote-error.ts'
+import { type Failure, RemoteError } from '../commands/remote-error.ts'
 import { STALE_CHANNEL, STALE_HEADER } from './remote-target.ts'
 
 /** How long the local daemon may be silent before the connection is made. It sends heartbeats. */

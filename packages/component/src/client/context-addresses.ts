@@ -4,7 +4,7 @@
  */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { writeStateFile } from '../state-file.ts'
+import { writeStateFile } from '../machine/state-file.ts'
 import { type Login, loginSchema } from './context-file.ts'
 
 /** The addresses that the user has given. No answer removes them. */

@@ -1,7 +1,7 @@
 /** Reads a context: the saved login of a remote network. */
 import { basename, join } from 'node:path'
 import * as z from 'zod'
-import { readBounded } from '../cli/bounded-file.ts'
+import { readBounded } from '../machine/bounded-file.ts'
 import { decodeText } from '../core/typed-text.ts'
 import { codeOf, UsageError } from '../errors.ts'
 

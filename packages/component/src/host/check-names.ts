@@ -1,8 +1,8 @@
-import type { Component } from '../component.ts'
+import type { Component } from '../contract/component.ts'
 import { folded } from '../core/typed-text.ts'
 import { UsageError } from '../errors.ts'
-import { NODE_COMMANDS } from '../node-commands.ts'
-import type { Settings } from '../settings.ts'
+import { NODE_COMMANDS } from '../commands/node-commands.ts'
+import type { Settings } from '../contract/settings.ts'
 
 export const COMPONENT_NAME: RegExp = /^[a-z][a-z0-9-]{0,31}$/
 

@@ -1,6 +1,6 @@
 /** Validates what components report, so that a bad report becomes a failed check of its author. */
 import type { Metric } from '../core/metric.ts'
-import type { Offer } from '../node-context.ts'
+import type { Offer } from '../contract/node-context.ts'
 import { renderMetrics } from './metrics.ts'
 
 /**

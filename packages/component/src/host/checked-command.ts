@@ -1,8 +1,8 @@
 import type * as z from 'zod'
-import type { CommandSpec } from '../command-spec.ts'
-import { nodeId } from '../command-values.ts'
-import { examine } from '../complaint.ts'
-import type { Component } from '../component.ts'
+import type { CommandSpec } from '../commands/command-spec.ts'
+import { nodeId } from '../commands/command-values.ts'
+import { examine } from '../commands/complaint.ts'
+import type { Component } from '../contract/component.ts'
 import { type NodeNames, resolveNodeName } from '../core/node-names.ts'
 import { UsageError } from '../errors.ts'
 

@@ -1,11 +1,11 @@
 import type { Clock, Defaulted, Logger, MonotonicMs } from '@mycelium/interface'
 import { unlessAborted, withClock, withTimeout } from '@mycelium/interface/system'
-import type { Component, CreateComponent } from '../component.ts'
-import type { NodeContext } from '../node-context.ts'
+import type { Component, CreateComponent } from '../contract/component.ts'
+import type { NodeContext } from '../contract/node-context.ts'
 import type { NamespacedRecords } from '../records/namespaced.ts'
 import type { SharedSecret } from '../records/secret.ts'
-import type { Check, RunningComponent } from '../running-component.ts'
-import type { ConfigOf, SettingsShape } from '../settings.ts'
+import type { Check, RunningComponent } from '../contract/running-component.ts'
+import type { ConfigOf, SettingsShape } from '../contract/settings.ts'
 
 /** How long a stopping node waits for a component that is still starting. */
 const LATE_START_MS_MAX = 10_000

@@ -1,8 +1,8 @@
 /** Maps errors to exit codes and messages. */
 import type { JoinError } from '@mycelium/identity'
 import type { Advised } from '@mycelium/interface/errors'
-import { RemoteError } from '../client/remote-error.ts'
-import type { Words } from '../component.ts'
+import { RemoteError } from '../commands/remote-error.ts'
+import type { Words } from '../contract/component.ts'
 import { EXIT_CONFLICT, EXIT_FAILED, EXIT_NOT_READY } from '../constants.ts'
 import { codeOf } from '../errors.ts'
 import { explainError } from '../remedy.ts'

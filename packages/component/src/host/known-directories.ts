@@ -2,8 +2,8 @@ import { join } from 'node:path'
 import type { Logger } from '@mycelium/interface'
 import { Serial } from '@mycelium/interface/serial'
 import * as z from 'zod'
-import type { DirectoryUse } from '../directories.ts'
-import { readStateFile, writeStateFile } from '../state-file.ts'
+import type { DirectoryUse } from '../services/directories.ts'
+import { readStateFile, writeStateFile } from '../machine/state-file.ts'
 
 /** How many directories are kept. The oldest goes first, and then needs its marker again. */
 export const KNOWN_DIRECTORIES_MAX = 256

@@ -1,6 +1,6 @@
 /** Adds the names of nodes to the results of commands. */
 import type * as z from 'zod'
-import { nameOfNode } from '../command-values.ts'
+import { nameOfNode } from '../commands/command-values.ts'
 import type { NodeNames } from '../core/node-names.ts'
 
 type Fields = Readonly<Record<string, unknown>>

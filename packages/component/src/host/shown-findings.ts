@@ -1,8 +1,8 @@
 import type { MonotonicMs } from '@mycelium/interface'
 import type { Finding } from '../core/findings.ts'
 import { isAboutTestCopy } from '../core/test-copies.ts'
-import { isDiskFault } from '../disk-faults.ts'
-import type { Fault } from '../running-component.ts'
+import { isDiskFault } from '../toolkit/disk-faults.ts'
+import type { Fault } from '../contract/running-component.ts'
 
 /** A finding without its kind. */
 export type ShownFinding = Fault & { readonly isAdvice?: boolean }

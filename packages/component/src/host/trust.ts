@@ -1,5 +1,5 @@
 import type { NodeId } from '@mycelium/interface'
-import type { Judge, Trust } from '../trust.ts'
+import type { Judge, Trust } from '../services/trust.ts'
 
 /** Gives access to the judge: the component that maintains trust scores and evaluates evidence. */
 export interface JudgeSource {

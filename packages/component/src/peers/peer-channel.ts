@@ -1,14 +1,14 @@
 import type { BulkChannel, NodeId } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import { NotReadyError } from '../errors.ts'
-import type { Links, NodeContext } from '../node-context.ts'
+import type { Links, NodeContext } from '../contract/node-context.ts'
 import {
   type PeerDeclaration,
   type PeerDeps,
   type PeerException,
   type PeerRule,
   refusalOf,
-} from './rule.ts'
+} from '../contract/peer-rule.ts'
 
 /** Its `name` is the prefix of the channels' purposes, such as `greetings/1/`. */
 export interface PeerChannelSpec extends PeerRule {

@@ -10,7 +10,7 @@ import {
   refusalOf,
   type TransportDeps,
   type TransportLimits,
-} from './rule.ts'
+} from '../contract/peer-rule.ts'
 
 export interface PeerMessageSpec<Message> extends PeerRule {
   /** The schema of its JSON, or a codec for another format. */

@@ -2,7 +2,7 @@ import type { AbortOptions, MessageTransport, NodeId } from '@mycelium/interface
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
 import type { ZodType } from 'zod'
 import { NotReadyError, UsageError } from '../errors.ts'
-import type { NodeContext } from '../node-context.ts'
+import type { NodeContext } from '../contract/node-context.ts'
 import { jsonCodec, type RecordCodec } from '../records/record-store.ts'
 import {
   eventOf,
@@ -13,7 +13,7 @@ import {
   refusalOf,
   type TransportDeps,
   type TransportLimits,
-} from './rule.ts'
+} from '../contract/peer-rule.ts'
 
 const TIMEOUT_MS = 10_000
 

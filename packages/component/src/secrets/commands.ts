@@ -1,6 +1,6 @@
 import * as z from 'zod'
-import type { CommandSpecs } from '../command-spec.ts'
-import { knownSecrets, nothing } from '../command-values.ts'
+import type { CommandSpecs } from '../commands/command-spec.ts'
+import { knownSecrets, nothing } from '../commands/command-values.ts'
 
 /** `names` has the names of the nodes that the secrets mention, by id, if any is known. */
 const list = z.lazy(() =>

@@ -1,5 +1,5 @@
-import { type Component, defineComponent } from '../component.ts'
-import { STATE_SERVICE } from '../service-key.ts'
+import { type Component, defineComponent } from '../contract/component.ts'
+import { STATE_SERVICE } from '../contract/service-key.ts'
 import { addSecrets } from './cli.ts'
 import { SECRET_COMMANDS } from './commands.ts'
 

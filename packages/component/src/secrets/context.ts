@@ -1,3 +1,3 @@
-import type { NodeContext, StateService } from '../node-context.ts'
+import type { NodeContext, StateService } from '../contract/node-context.ts'
 
 export type Context = NodeContext & StateService

@@ -5,7 +5,7 @@ import { open, readFile, rename, rm, stat } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { listTree, makeFolders, syncFolder, TEMPORARY_SUFFIX, writeAll } from '@mycelium/disk'
 import { UsageError } from '../errors.ts'
-import { writeStateFile } from '../state-file.ts'
+import { writeStateFile } from '../machine/state-file.ts'
 import { type Archive, archiveOf, readArchive } from './archive.ts'
 import {
   ARCHIVE_BYTES_MAX,

@@ -8,7 +8,7 @@ import {
   verify,
 } from 'node:crypto'
 import { ConflictError, UsageError } from '../errors.ts'
-import type { TrustedKeys } from '../releases.ts'
+import type { TrustedKeys } from '../services/releases.ts'
 import { type ArchiveHead, parseHead } from './manifest.ts'
 
 const PREFIX = 'ed25519-'

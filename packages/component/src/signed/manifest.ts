@@ -1,7 +1,7 @@
 /** The two JSON files at the start of an archive. */
 import { createHash } from 'node:crypto'
 import * as z from 'zod'
-import { examine } from '../complaint.ts'
+import { examine } from '../commands/complaint.ts'
 import { VERSION } from '../core/versions.ts'
 import { UsageError } from '../errors.ts'
 

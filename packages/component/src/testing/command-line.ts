@@ -3,7 +3,7 @@ import { Command } from 'commander'
 import type { Act, Action } from '../cli/context.ts'
 import { declaredCommands } from '../cli/declared-commands.ts'
 import { createOutput } from '../cli/output.ts'
-import type { Component } from '../component.ts'
+import type { Component } from '../contract/component.ts'
 import { UsageError } from '../errors.ts'
 import type { TestOutput } from './types.ts'
 

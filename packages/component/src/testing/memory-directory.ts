@@ -1,5 +1,5 @@
 import type { NodeId } from '@mycelium/interface'
-import type { Directory, NodeDescription, Offer } from '../node-context.ts'
+import type { Directory, NodeDescription, Offer } from '../contract/node-context.ts'
 
 /** What the nodes of a test network have announced. Every node sees a change at once. */
 export class MemoryDirectory {

@@ -1,5 +1,5 @@
-import { type Component, defineComponent } from '../component.ts'
-import { NODE_COMMANDS } from '../node-commands.ts'
+import { type Component, defineComponent } from '../contract/component.ts'
+import { NODE_COMMANDS } from '../commands/node-commands.ts'
 
 /** Stands in for the node's command `nodes`, which components call to check their links. */
 export const nodesComponent: Component = defineComponent({

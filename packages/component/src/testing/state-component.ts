@@ -1,12 +1,12 @@
 /** The component `state` of a test network, which has no replicas and no elections. */
 import type { Clock, NodeId, RangePage } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
-import { type Component, defineComponent } from '../component.ts'
+import { type Component, defineComponent } from '../contract/component.ts'
 import { codeOf } from '../errors.ts'
-import { isFullNode } from '../full-node.ts'
-import type { NodeContext, StateService } from '../node-context.ts'
-import { isReachable } from '../reachability.ts'
-import type { Management, RunningComponent } from '../running-component.ts'
+import { isFullNode } from '../toolkit/full-node.ts'
+import type { NodeContext, StateService } from '../contract/node-context.ts'
+import { isReachable } from '../toolkit/reachability.ts'
+import type { Management, RunningComponent } from '../contract/running-component.ts'
 import type { MemoryDirectory } from './memory-directory.ts'
 import type { Connection, MemoryLinks } from './memory-links.ts'
 

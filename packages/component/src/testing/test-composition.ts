@@ -1,11 +1,11 @@
 import * as z from 'zod'
-import { examine } from '../complaint.ts'
-import type { Component } from '../component.ts'
+import { examine } from '../commands/complaint.ts'
+import type { Component } from '../contract/component.ts'
 import { UsageError } from '../errors.ts'
 import { checkNames } from '../host/check-names.ts'
 import type { OwnedCommand } from '../host/checked-command.ts'
 import { secretsComponent } from '../secrets/component.ts'
-import type { ConfigOf, SettingsShape } from '../settings.ts'
+import type { ConfigOf, SettingsShape } from '../contract/settings.ts'
 import { nodesComponent } from './nodes-component.ts'
 
 /** The components of a test network besides its stand-ins, with their commands and settings. */

@@ -1,11 +1,11 @@
 import type { AuditEntry, RevocationReason } from '@mycelium/identity'
 import type { Clock, Logger, NodeId, Random } from '@mycelium/interface'
-import type { HandlerOptions } from '../command-spec.ts'
-import type { Component } from '../component.ts'
+import type { HandlerOptions } from '../commands/command-spec.ts'
+import type { Component } from '../contract/component.ts'
 import type { NewEvent } from '../core/history.ts'
-import type { NodeContext } from '../node-context.ts'
-import type { RemoteCaller } from '../remote-caller.ts'
-import type { Fault } from '../running-component.ts'
+import type { NodeContext } from '../contract/node-context.ts'
+import type { RemoteCaller } from '../commands/remote-caller.ts'
+import type { Fault } from '../contract/running-component.ts'
 
 export interface TestNetworkDeps {
   /**

@@ -2,8 +2,8 @@ import { Command } from 'commander'
 import { expect, it } from 'vitest'
 import * as z from 'zod'
 import { type Act, type CommandContext, integer, plainCommands } from '../../src/cli.ts'
-import type { CommandSpecs } from '../../src/command-spec.ts'
-import { nodeName } from '../../src/command-values.ts'
+import type { CommandSpecs } from '../../src/commands/command-spec.ts'
+import { nodeName } from '../../src/commands/command-values.ts'
 
 const COMMANDS = {
   'toy.repeat': {

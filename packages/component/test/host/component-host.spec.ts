@@ -1,9 +1,9 @@
 import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
 import { beforeEach, expect, it } from 'vitest'
-import type { Component } from '../../src/component.ts'
-import type { NodeContext, Offer } from '../../src/node-context.ts'
-import { systemPaths } from '../../src/paths.ts'
-import type { Management, RunningComponent } from '../../src/running-component.ts'
+import type { Component } from '../../src/contract/component.ts'
+import type { NodeContext, Offer } from '../../src/contract/node-context.ts'
+import { systemPaths } from '../../src/machine/paths.ts'
+import type { Management, RunningComponent } from '../../src/contract/running-component.ts'
 import { ComponentHost, LINGER_MS, RETRY_MS } from '../../src/host/component-host.ts'
 
 const LONG_MS = 5 * LINGER_MS

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { directoriesOf } from '../../src/directories.ts'
+import { directoriesOf } from '../../src/services/directories.ts'
 import { KNOWN_DIRECTORIES_MAX, KnownDirectories } from '../../src/host/known-directories.ts'
 import { createTestNetwork } from '../../src/testing.ts'
 
