@@ -5,6 +5,23 @@
  * other.
  */
 export const directoryLayers = {
+  // component
+  'packages/component/src': [
+    ['constants', 'errors', 'remedy'],
+    ['core/'],
+    ['commands/', 'diagnostics/', 'machine/', 'records/', 'services/'],
+    ['client/', 'signed/'],
+    ['yaml'],
+    ['cli/'],
+    ['contract/'],
+    ['peers/', 'toolkit/'],
+    ['host/', 'secrets/'],
+    ['admin/'],
+    ['cli', 'conversation', 'core', 'diagnostics', 'host', 'index', 'peers', 'records', 'signed'],
+    ['testing/'],
+    ['ssh-key', 'testing'],
+  ],
+
   // compose
   // (compose entries)
 
