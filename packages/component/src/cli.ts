@@ -13,7 +13,7 @@ export { configGroupOf } from './cli/config-group.ts'
 export { declaredCommands, type InputSchema } from './cli/declared-commands.ts'
 export { addDefaultCommand } from './cli/default-command.ts'
 export { createDevFolder, findDevNetworks } from './cli/dev-networks.ts'
-export { inOneLine } from './cli/escape.ts'
+export { inOneLine } from './core/escape.ts'
 export {
   CURRENT_CONTEXT_FILE,
   currentContext,

@@ -1,6 +1,6 @@
 import { messageOf } from '@mycelium/interface/errors'
 import { Document, parseAllDocuments, visit } from 'yaml'
-import { inOneLine } from './cli/escape.ts'
+import { inOneLine } from './core/escape.ts'
 import { decodeText } from './core/typed-text.ts'
 import { UsageError } from './errors.ts'
 

@@ -2,7 +2,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import type { CommandSpecs } from '../commands/command-spec.ts'
 import type { AddCommand } from './context.ts'
-import { inOneLine } from './escape.ts'
+import { inOneLine } from '../core/escape.ts'
 import { definePlainCommand } from './plain-commands.ts'
 
 /** The options that every command has. */

@@ -1,7 +1,7 @@
 /** The one place where the command line prints, and so the one that escapes. */
 import { type NodeNames, withNodeNames } from '../core/node-names.ts'
 import type { CommandContext, OutputFormat, Streams } from './context.ts'
-import { inOneLine, keepingLayout } from './escape.ts'
+import { inOneLine, keepingLayout } from '../core/escape.ts'
 import { namedLines } from './named-lines.ts'
 import { isRaw } from './raw.ts'
 

@@ -1,6 +1,6 @@
 /** Asks the user questions at a terminal. */
 import type { CommandContext } from './context.ts'
-import { inOneLine } from './escape.ts'
+import { inOneLine } from '../core/escape.ts'
 
 type Asker = Pick<CommandContext, 'signal'>
 

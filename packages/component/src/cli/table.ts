@@ -1,4 +1,4 @@
-import { inOneLine } from './escape.ts'
+import { inOneLine } from '../core/escape.ts'
 
 /** Renders a table as lines. Each column but the last is padded to its longest escaped cell. */
 export function renderTable(
