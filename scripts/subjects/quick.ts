@@ -78,7 +78,7 @@ export const SMOKE: readonly string[] = packageTests(
   'ssh/test/component/server.node',
   'storage/test/compliance.node',
   'tasks/test/tasks.node',
-  'vms/test/component/host/lease-release.node',
+  'vms/test/host-process/lease-release.node',
   'volume/test/open-file-volume.node',
   'vpn/test/component/vpn.node',
 )

@@ -12,10 +12,10 @@
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
 import { createWorld, type SimulationResult, type World } from '@mycelium/simulator'
-import { GuestGrant } from '../src/core/guest-grant.ts'
-import type { MemoryClaim, MemoryGrant } from '../src/core/memory-claims.ts'
-import { type LedgerGuest, MemoryLedger } from '../src/core/memory-ledger.ts'
-import { isCold, KEPT_MEBIBYTES, leastGrant, overheadOf } from '../src/core/vm-memory.ts'
+import { GuestGrant } from '../src/core/memory/guest-grant.ts'
+import type { MemoryClaim, MemoryGrant } from '../src/core/memory/memory-claims.ts'
+import { type LedgerGuest, MemoryLedger } from '../src/core/memory/memory-ledger.ts'
+import { isCold, KEPT_MEBIBYTES, leastGrant, overheadOf } from '../src/core/memory/vm-memory.ts'
 
 export const name = 'grants'
 

@@ -6,4 +6,4 @@ export { type CallVms, replaceVm, type Review, reviewManifest } from './componen
 export { findSavedLogin } from './component/cli/saved-login.ts'
 export { execute, vmName } from './component/commands.ts'
 export { differencesOf, type VmChange } from './component/manifest-changes.ts'
-export { memoryFor } from './core/vm-memory.ts'
+export { memoryFor } from './core/memory/vm-memory.ts'

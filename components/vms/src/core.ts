@@ -1,12 +1,20 @@
 /** The exports that code without I/O may import. */
-export { costLines } from './core/cost-lines.ts'
-export { type DelayedGuest, delayTroubleOf, ignoredDelay } from './core/delay-texts.ts'
-export { allowedCpusIn } from './core/host-tuning.ts'
-export { linkLines } from './core/link-estimate.ts'
-export { isElastic, largestGuest } from './core/vm-memory.ts'
-export { lackFields, lacksIn } from './core/plan-lacks.ts'
-export { describeRebootPhases, type RebootPhases, rebootPhasesIn } from './core/reboot-phases.ts'
-export { serviceMessageOf, serviceStateOf, type VmProtection } from './core/service-state.ts'
+export { costLines } from './core/costs/cost-lines.ts'
+export { type DelayedGuest, delayTroubleOf, ignoredDelay } from './core/health/delay-texts.ts'
+export { allowedCpusIn } from './core/supervisor/host-tuning.ts'
+export { linkLines } from './core/placement/link-estimate.ts'
+export { isElastic, largestGuest } from './core/memory/vm-memory.ts'
+export { lackFields, lacksIn } from './core/placement/plan-lacks.ts'
+export {
+  describeRebootPhases,
+  type RebootPhases,
+  rebootPhasesIn,
+} from './core/health/reboot-phases.ts'
+export {
+  serviceMessageOf,
+  serviceStateOf,
+  type VmProtection,
+} from './core/describe/service-state.ts'
 export {
   answerWith,
   type GuestPathResult,

@@ -18,11 +18,11 @@ export {
 export { type CountedVm, usageOf } from './core/quota.ts'
 export type { Usage } from '@mycelium/component/core'
 export { whyReserved } from './core/reserved-names.ts'
-export { offeredDelay } from './component/health/delay-reports.ts'
+export { offeredDelay } from './component/offer/delay-reports.ts'
 export { takesConnections } from './component/handlers/reach-vm.ts'
 export { SCREEN_COMMANDS } from './component/screen/commands.ts'
 export type { DiskContent } from './component/snapshots/create-from.ts'
-export { type VmTemplate, vmTemplate } from './component/snapshots/template.ts'
+export { type VmTemplate, vmTemplate } from './component/template.ts'
 export type { VmDisks, VmsOfNode, VmSystems } from './component/vms-of-node.ts'
 export { VMS_SERVICE } from './component/service.ts'
 export {

@@ -9,22 +9,22 @@ const SEEDS = shortOrLong(20, 300)
 
 /** Each bug has the simulation's complaint, a file of the core, the right text and the wrong. */
 const BUGS = [
-  ['returns to', 'load-balancer', '!(move.to in within(AWAY_MS, leftAt, unixMs))', 'true'],
-  ['only shifts the load', 'plan-load-moves', 'target[resource] > share - MARGIN', 'false'],
-  ['because of a burst', 'load-balancer', 'now - at >= FULL_MS_MIN', 'true'],
-  ['twice within an hour', 'load-balancer', 'within(REST_MS,', 'within(0,'],
-  ['is unprotected', 'load-balancer', '!vms.every(isProtected)', 'false'],
-  ['is not replicated', 'load-balancer', "survive === 'memory' &&", ''],
-  ['the rules would undo', 'plan-load-moves', 'next.from === to.node', 'false'],
+  ['returns to', 'moves/load-balancer', '!(move.to in within(AWAY_MS, leftAt, unixMs))', 'true'],
+  ['only shifts the load', 'moves/plan-load-moves', 'target[resource] > share - MARGIN', 'false'],
+  ['because of a burst', 'moves/load-balancer', 'now - at >= FULL_MS_MIN', 'true'],
+  ['twice within an hour', 'moves/load-balancer', 'within(REST_MS,', 'within(0,'],
+  ['is unprotected', 'moves/load-balancer', '!vms.every(isProtected)', 'false'],
+  ['is not replicated', 'moves/load-balancer', "survive === 'memory' &&", ''],
+  ['the rules would undo', 'moves/plan-load-moves', 'next.from === to.node', 'false'],
   [
     'only shifts the load',
-    'plan-load-moves',
+    'moves/plan-load-moves',
     'this.#after(to, amounts, 1))',
     'this.#after(to, amounts, 0))',
   ],
   ['only shifts the load', 'cpu-meter', 'hasOthers || rates.includes(undefined)', 'false'],
-  ['overfills', 'plan-load-moves', 'this.#layout.candidatesOf(vm)', 'vm.candidates'],
-  ['stays on a busy machine', 'plan-load-moves', 'cpu: 0.5', 'cpu: 5'],
+  ['overfills', 'moves/plan-load-moves', 'this.#layout.candidatesOf(vm)', 'vm.candidates'],
+  ['stays on a busy machine', 'moves/plan-load-moves', 'cpu: 0.5', 'cpu: 5'],
 ] as const
 
 test(`placement by load does not oscillate, over ${SEEDS} seeds`, async () => {

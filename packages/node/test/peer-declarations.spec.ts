@@ -22,8 +22,8 @@ const ACCEPTORS: Readonly<Record<string, string | undefined>> = {
   'storage/src/channel-path.ts': 'storage/',
   'storage/src/component/guarded-channels.ts': 'storage/',
   'tasks/src/component/task-manager.ts': 'tasks/',
-  'vms/src/component/host/lease-release.ts': 'vm/',
-  'vms/src/component/turns/copy-turns.ts': 'vm/',
+  'vms/src/host-process/lease-release.ts': 'vm/',
+  'vms/src/host-process/copy-turns.ts': 'vm/',
   // Its channels come from another network, and not from a member.
   'bridge/src/listener.ts': undefined,
 }

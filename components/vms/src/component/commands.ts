@@ -12,17 +12,17 @@ import {
 } from '@mycelium/component'
 import { vmName } from '@mycelium/lan'
 import * as z from 'zod'
-import { diskScrub } from './schemas/disk-scrub.ts'
+import { diskScrub } from '../schemas/disk-scrub.ts'
 import {
   hostLink,
   memoryComparison,
   vmHost,
   vmTakeover,
   vmTraffic,
-} from './schemas/host-figures.ts'
+} from '../schemas/host-figures.ts'
 import { IMAGE_COMMANDS } from './images/commands.ts'
-import { deviceFields } from './own-loader/fields.ts'
-import { vmTuning } from './tuning/fields.ts'
+import { deviceFields } from '../schemas/own-loader.ts'
+import { vmTuning } from '../schemas/tuning.ts'
 import {
   DISK_MEBIBYTES_MAX,
   maxDelayMs,
@@ -33,7 +33,7 @@ import {
   vm,
   vmPacing,
   vmPorts,
-} from './schemas/vm-schemas.ts'
+} from '../schemas/vm-schemas.ts'
 
 export { vmName } from '@mycelium/lan'
 export { VM_TTL_MS } from '@mycelium/lan/core'
@@ -48,7 +48,7 @@ export {
   VERIFIED_CHECKPOINTS,
   vmPacing,
   vmPorts,
-} from './schemas/vm-schemas.ts'
+} from '../schemas/vm-schemas.ts'
 
 /** True if the VM already was as the command wants it. */
 const isUnchanged = z.boolean().optional()

@@ -9,7 +9,7 @@ import { addImage } from './cli/image.ts'
 import { addVm } from './cli/vm.ts'
 import { VM_COMMANDS } from './commands.ts'
 import { VMS_PREFIX } from '../constants.ts'
-import { costMetrics, vmMetrics } from '../core/vm-figures.ts'
+import { costMetrics, vmMetrics } from '../core/describe/vm-figures.ts'
 import { COST_COMMANDS } from './costs/commands.ts'
 import { hasTraces } from './folders.ts'
 import { IMAGE_COMMANDS } from './images/commands.ts'
@@ -26,8 +26,8 @@ const leases = defineComponent({
   name: 'vm-leases',
   needs: [NODE_LINKS_SERVICE, PRIMARY_SERVICE],
   starts: 'always',
-  loadPeers: async () => [(await import('./channels/host-channels.ts')).HOST_CHANNELS],
-  load: async () => (await import('./channels/host-channels.ts')).createHostLeases,
+  loadPeers: async () => [(await import('./leases/host-channels.ts')).HOST_CHANNELS],
+  load: async () => (await import('./leases/host-channels.ts')).createHostLeases,
 })
 
 /** Advertises whether this machine can run guests. */
@@ -36,7 +36,7 @@ const hosting = defineComponent({
   isWantedAtStart: ({ vms }) => vms,
   settings: VMS_SETTINGS,
   loadPeers: async () => [(await import('./load/peer-rpc.ts')).LOADS],
-  load: async () => (await import('./hosting/hosting.ts')).createHosting,
+  load: async () => (await import('./offer/hosting.ts')).createHosting,
 })
 
 const images = defineComponent({

@@ -4,12 +4,12 @@ import * as z from 'zod'
 import { placementRules } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { snapshotListFields } from '@mycelium/storage/component'
-import { applianceFields } from './schemas/appliance.ts'
+import { applianceFields } from '../schemas/appliance.ts'
 import { ADDRESSES_PREFIX } from '../constants.ts'
-import { diskScrub } from './schemas/disk-scrub.ts'
-import { guestCpus, guestHardware } from './schemas/hardware.ts'
-import { cloudFields, deviceFields, FIRMWARES } from './own-loader/fields.ts'
-import { vmTuning } from './tuning/fields.ts'
+import { diskScrub } from '../schemas/disk-scrub.ts'
+import { guestCpus, guestHardware } from '../schemas/hardware.ts'
+import { cloudFields, deviceFields, FIRMWARES } from '../schemas/own-loader.ts'
+import { vmTuning } from '../schemas/tuning.ts'
 import {
   apartFrom,
   restartPolicy,

@@ -1,5 +1,5 @@
 import { commandEvents, type EventWords } from '@mycelium/component/core'
-import { describeRebootPhases, rebootPhasesIn } from '../core/reboot-phases.ts'
+import { describeRebootPhases, rebootPhasesIn } from '../core/health/reboot-phases.ts'
 
 /** What the history of the network says about VMs, including the guests of projects. */
 export const VMS_HISTORY: NonNullable<EventWords['history']> = {

@@ -9,29 +9,29 @@ import {
 import { resume, vmConvertAndChange } from './conversion/converter.ts'
 import { createConversions } from './conversion/running.ts'
 import type { CommandInput, VM_COMMANDS } from './commands.ts'
-import { costMetrics, vmMetrics } from '../core/vm-figures.ts'
+import { costMetrics, vmMetrics } from '../core/describe/vm-figures.ts'
 import type { COST_COMMANDS } from './costs/commands.ts'
-import { vmCosts } from './costs/handlers.ts'
+import { vmCosts } from './handlers/costs.ts'
 import { CostRecorder } from './costs/recorder.ts'
 import { drainHooksOf } from './drain/running.ts'
 import type { GatewayOfNode } from './gateway-of-node.ts'
 import { vmReboot, withProject } from './handlers/change.ts'
 import { vmCreate, vmPlan } from './handlers/create.ts'
-import { scrubFindings } from './health/disk-scrubs.ts'
+import { scrubFindings } from './snapshots/disk-scrubs.ts'
 import { HostAdvice } from './health/host-advice.ts'
-import { connectionFaults, rangeWarnings } from './reconciler/host-ports.ts'
+import { connectionFaults, rangeWarnings } from './health/port-findings.ts'
 import { updateAdvice } from './images/system-age.ts'
-import { createVmSystems } from './images/vm-systems.ts'
-import { placementHooks, startRebalancer } from './placement/placement-hooks.ts'
+import { createVmSystems } from './conversion/vm-systems.ts'
+import { placementHooks, startRebalancer } from './moves/running.ts'
 import { vmAcceptLoss, vmDeleteCopy } from './older-copies/handlers.ts'
 import { type OlderCopiesDeps, serveOlderCopies } from './older-copies/peer-rpc.ts'
 import { reachVm } from './handlers/reach-vm.ts'
-import { createRenewal } from './renewal/running.ts'
+import { createRenewal } from './upgrade/running.ts'
 import type { SCREEN_COMMANDS } from './screen/commands.ts'
 import { Screens } from './screen/screens.ts'
 import { shutdownHookOf } from './shutdown.ts'
 import { createSnapshots } from './snapshots/running.ts'
-import { surveyVms } from './health/survey.ts'
+import { surveyVms } from './describe/verdict.ts'
 import type { VmsShape } from './settings.ts'
 import {
   vmConsole,
@@ -47,8 +47,8 @@ import type { VmsOfNode } from './vms-of-node.ts'
 import { vmRules } from './handlers/rules.ts'
 import { vmVerify } from './handlers/verify.ts'
 import type { VmLockDeps } from './leases/vm-lock.ts'
-import type { VmManagerDeps, VmManagerInit } from './manager/context.ts'
-import { VmManager } from './manager/vm-manager.ts'
+import type { VmManagerDeps, VmManagerInit } from './context.ts'
+import { VmManager } from './vm-manager.ts'
 
 type RunningVms = Providing<
   typeof VM_COMMANDS & typeof CONNECT_COMMANDS & typeof COST_COMMANDS & typeof SCREEN_COMMANDS,
@@ -93,7 +93,7 @@ export function createVms(context: VmManagerDeps, config: ConfigOf<VmsShape>): R
         withProject(context, input, await vmConvertAndChange(converter, input, options), options),
       ),
       'vm.migrate': handler(async (_, input, options) => {
-        const { migrate } = await import('./placement/placer.ts')
+        const { migrate } = await import('./moves/placer.ts')
         return await migrate({ ...context, ...converter }, input, options)
       }),
       'vm.scrub': handler((_, { name }, options) => snapshots.scrub(name, options)),

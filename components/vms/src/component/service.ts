@@ -1,6 +1,6 @@
 import type { ServiceKey } from '@mycelium/component'
 import type { GatewayOfNode } from './gateway-of-node.ts'
-import type { HostingOfNode } from './hosting/hosting.ts'
+import type { HostingOfNode } from './offer/hosting.ts'
 import type { ImageManager } from './images/image-manager.ts'
 import type { VmsOfNode } from './vms-of-node.ts'
 

@@ -12,10 +12,10 @@ import {
 import { isTestCopy } from '@mycelium/component/core'
 import type { AbortOptions, Clock, MonotonicMs } from '@mycelium/interface'
 import type { VmDefinition } from './definition.ts'
-import { standbysIn } from './describe.ts'
+import { standbysIn } from './describe/describe-vm.ts'
 import { stoppedOn, writeOff } from './handlers/lifecycle.ts'
 import { stateOf, type VmView } from './leases/vm-view.ts'
-import type { VmManager } from './manager/vm-manager.ts'
+import type { VmManager } from './vm-manager.ts'
 
 type Progress = Partial<ShutdownProgress>
 

@@ -4,7 +4,7 @@ import type { AbortOptions } from '@mycelium/interface'
 import type { Snapshots } from '@mycelium/storage/component'
 import type { ImageRef } from './images/image-manager.ts'
 import type { DiskContent } from './snapshots/create-from.ts'
-import type { VmTemplate } from './snapshots/template.ts'
+import type { VmTemplate } from './template.ts'
 
 /** The snapshots of VMs, and what clones and backups need besides. It works on full nodes. */
 export interface VmDisks extends Snapshots {

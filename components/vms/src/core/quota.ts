@@ -1,6 +1,6 @@
 /** Computes what VMs use of the quota of their namespace. */
 import type { Quota, Usage } from '@mycelium/component/core'
-import { diskBytesOf, type SizedDisk } from './disk-growth.ts'
+import { diskBytesOf, type SizedDisk } from './disks/disk-growth.ts'
 
 /** The fields of a definition that count. */
 export interface CountedVm extends SizedDisk {

@@ -4,7 +4,7 @@ import type { NodeId } from '@mycelium/interface'
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it } from 'vitest'
 import type { VmDefinition } from '../../src/component/definition.ts'
-import type { VmManager } from '../../src/component/manager/vm-manager.ts'
+import type { VmManager } from '../../src/component/vm-manager.ts'
 import { shutdownHookOf } from '../../src/component/shutdown.ts'
 import { someVm } from '../some-vm.ts'
 

@@ -2,7 +2,7 @@
 import { readBounded } from '@mycelium/component/cli'
 import { decodeText } from '@mycelium/component/core'
 import { cleanCloudFields, type CloudFields } from '../own-loader/cloud-init.ts'
-import { USER_DATA_BYTES_MAX } from '../own-loader/fields.ts'
+import { USER_DATA_BYTES_MAX } from '../../schemas/own-loader.ts'
 
 export interface CloudOptions {
   readonly cloudInit?: string | undefined

@@ -1,6 +1,6 @@
 import { EXIT_OK } from '@mycelium/component'
 import { type AddCommand, integer, internalOf, serveUntilEnd } from '@mycelium/component/cli'
-import type { VmHostInit } from '../host/host.ts'
+import type { VmHostInit } from '../../host-process/host.ts'
 
 /** Adds `mycelium internal vm-host`: the process that a daemon starts for each VM. */
 export const addHostRole: AddCommand = (program, act) => {
@@ -16,7 +16,7 @@ export const addHostRole: AddCommand = (program, act) => {
         // Without `--parent`, the guest keeps running when the daemon exits.
         const ended = serveUntilEnd({ isDetached: parent === undefined })
         if (parent !== undefined && process.ppid !== parent) return EXIT_OK
-        const { runVmHost } = await import('../host/host.ts')
+        const { runVmHost } = await import('../../host-process/host.ts')
         return await runVmHost(init, ended)
       }),
     )

@@ -22,7 +22,7 @@ import { type CommandResult, execute } from '../commands.ts'
 import { incomingFolder } from '../folders.ts'
 import { imageName } from '../images/commands.ts'
 import { importIncoming } from '../images/upload.ts'
-import { type Incoming, openIncoming } from './incoming.ts'
+import { type Incoming, openIncoming } from '../images/incoming.ts'
 
 export interface ImportOptions extends NodeOptions {
   readonly disk?: number

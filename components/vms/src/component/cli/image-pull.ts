@@ -21,7 +21,7 @@ import {
 import { advise } from '@mycelium/interface/errors'
 import { execute, type CommandResult } from '../commands.ts'
 import { imageName } from '../images/commands.ts'
-import { openIncoming } from './incoming.ts'
+import { openIncoming } from '../images/incoming.ts'
 import { findSavedLogin } from './saved-login.ts'
 import { importIncoming } from '../images/upload.ts'
 

@@ -6,7 +6,7 @@ import * as z from 'zod'
 import { DISK_MEBIBYTES_MAX, SURVIVALS, VM_COMMANDS, vmName, vmPacing } from '../commands.ts'
 import { imageName } from '../images/commands.ts'
 import { cleanCloudFields, type CloudFields } from '../own-loader/cloud-init.ts'
-import { cloudFields, DISK_BUSES, NETWORK_MODELS } from '../own-loader/fields.ts'
+import { cloudFields, DISK_BUSES, NETWORK_MODELS } from '../../schemas/own-loader.ts'
 import { parseMaxDelay } from './max-delay-option.ts'
 
 const newVm = VM_COMMANDS['vm.create'].input

@@ -1,6 +1,6 @@
 import { milliseconds } from '@mycelium/component/cli'
 import { Option } from 'commander'
-import { MAX_DELAY_MS } from '../schemas/vm-schemas.ts'
+import { MAX_DELAY_MS } from '../../schemas/vm-schemas.ts'
 
 export const parseMaxDelay: (text: string) => number = milliseconds(
   MAX_DELAY_MS.min,

@@ -10,9 +10,9 @@ import {
 } from '@mycelium/component/cli'
 import { execute, type CommandOptions, type CommandResult } from '../commands.ts'
 import { warningLine } from './warning-line.ts'
-import { ignoredDelay } from '../../core/delay-texts.ts'
-import { linkLines } from '../../core/link-estimate.ts'
-import { loginLines, newVmLines } from '../../core/vm-lines.ts'
+import { ignoredDelay } from '../../core/health/delay-texts.ts'
+import { linkLines } from '../../core/placement/link-estimate.ts'
+import { loginLines, newVmLines } from '../../core/describe/vm-lines.ts'
 
 export { warningLine }
 

@@ -3,8 +3,8 @@ import { stripVTControlCharacters } from 'node:util'
 import { type CommandContext, renderDuration, renderTable } from '@mycelium/component/cli'
 import { describeRules } from '@mycelium/component/core'
 import type { CommandResult } from '../commands.ts'
-import { describeScrub } from '../schemas/disk-scrub.ts'
-import { costLines } from '../../core/cost-lines.ts'
+import { describeScrub } from '../../schemas/disk-scrub.ts'
+import { costLines } from '../../core/costs/cost-lines.ts'
 import { warningLine } from './warning-line.ts'
 
 export type Vm = CommandResult<'vm.list'>['vms'][number]

@@ -7,7 +7,7 @@ import {
   pathsOf,
 } from '@mycelium/component/cli'
 import { type CommandInput, type CommandResult, execute } from '../commands.ts'
-import { ignoredDelay } from '../../core/delay-texts.ts'
+import { ignoredDelay } from '../../core/health/delay-texts.ts'
 import { checkUnowned } from './review.ts'
 import { warningLine } from './warning-line.ts'
 

@@ -27,7 +27,7 @@ import {
   vmName,
   vmPorts,
 } from '../commands.ts'
-import { DISK_BUSES, NETWORK_MODELS, SHUTDOWN_SECONDS } from '../own-loader/fields.ts'
+import { DISK_BUSES, NETWORK_MODELS, SHUTDOWN_SECONDS } from '../../schemas/own-loader.ts'
 import type { CloudOptions } from './cloud-options.ts'
 import { warningLine } from './warning-line.ts'
 import { maxDelayOption } from './max-delay-option.ts'

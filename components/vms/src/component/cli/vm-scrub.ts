@@ -1,6 +1,6 @@
 import type { AddPlainCommand } from '@mycelium/component/cli'
 import { type VM_COMMANDS, vmName } from '../commands.ts'
-import { describeScrub } from '../schemas/disk-scrub.ts'
+import { describeScrub } from '../../schemas/disk-scrub.ts'
 
 /** Adds `mycelium vm scrub`. */
 export function addScrub(add: AddPlainCommand<typeof VM_COMMANDS>): void {

@@ -25,8 +25,8 @@ import {
   VM_COMMANDS,
   vmName,
 } from '../commands.ts'
-import { DISK_BUSES, NETWORK_MODELS } from '../own-loader/fields.ts'
-import { addScreen } from '../screen/cli.ts'
+import { DISK_BUSES, NETWORK_MODELS } from '../../schemas/own-loader.ts'
+import { addScreen } from './screen/cli.ts'
 import { maxDelayOption } from './max-delay-option.ts'
 import { standbysOption } from './standbys-option.ts'
 import type { ChangeOptions } from './vm-change.ts'

@@ -11,18 +11,18 @@ import {
   type Step,
   type Survival,
   survivalOf,
-} from '../../core/conversion.ts'
-import { withLargerDisk } from '../../core/disk-growth.ts'
-import { withColdCeiling } from '../../core/vm-memory.ts'
+} from '../../core/disks/conversion.ts'
+import { withLargerDisk } from '../../core/disks/disk-growth.ts'
+import { withColdCeiling } from '../../core/memory/vm-memory.ts'
 import type { CommandInput, CommandResult } from '../commands.ts'
 import { versionOf, type VmDefinition } from '../definition.ts'
 import { checkHosts, prepareGrowth, vmChange } from '../handlers/change.ts'
 import { checkBootable, definitionOf, startAgain, stoppedOn } from '../handlers/lifecycle.ts'
-import { planBoot } from '../host/plan-boot.ts'
+import { planBoot } from '../placement/plan-boot.ts'
 import { resumeExtraHost } from '../placement/extra-host.ts'
 import { type VmLockDeps, withVmLock } from '../leases/vm-lock.ts'
 import { checkMaxDelay, checkSurvival } from '../volume/plan-survival.ts'
-import { needsScratchHost } from './scratch-host.ts'
+import { needsScratchHost } from '../volume/scratch-host.ts'
 import { perform, type StepDeps } from './steps.ts'
 
 /** How long the background loop spends on one VM's leftovers. It continues in its next pass. */

@@ -1,7 +1,7 @@
 /** Sets up conversions in a daemon. A conversion changes a VM's `--survive` mode. */
 import { diskFolderOf } from '../folders.ts'
-import type { VmManagerDeps } from '../manager/context.ts'
-import type { VmManager } from '../manager/vm-manager.ts'
+import type { VmManagerDeps } from '../context.ts'
+import type { VmManager } from '../vm-manager.ts'
 import type { ConverterDeps } from './converter.ts'
 import { type JobDeps, runJob } from './jobs.ts'
 import { askHost, type PeerRpcDeps, serveJobs } from './peer-rpc.ts'

@@ -1,13 +1,13 @@
 /** Carries out the effects of a conversion's steps, which `core/conversion.ts` defines. */
 import { ConflictError, NotReadyError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
-import type { Step } from '../../core/conversion.ts'
+import type { Step } from '../../core/disks/conversion.ts'
 import type { VmDefinition } from '../definition.ts'
 import { startAgain, writeOff } from '../handlers/lifecycle.ts'
-import type { VmManager } from '../manager/vm-manager.ts'
+import type { VmManager } from '../vm-manager.ts'
 import type { VmView } from '../leases/vm-view.ts'
 import type { Job } from './jobs.ts'
-import { checkScratchHost, needsScratchHost, scratchHostAway } from './scratch-host.ts'
+import { checkScratchHost, needsScratchHost, scratchHostAway } from '../volume/scratch-host.ts'
 
 /** What the guest prints when its volumes are safe. The other end is its `volumes.sh`. */
 const GATHERED = 'guest: the volumes are on the data disk'

@@ -1,7 +1,7 @@
 import type { CommandSpecs } from '@mycelium/component'
 import * as z from 'zod'
 import { vmName } from '../commands.ts'
-import { costSlots, costSummary } from '../schemas/costs.ts'
+import { costSlots, costSummary } from '../../schemas/costs.ts'
 
 export const COST_COMMANDS = {
   'vm.costs': {

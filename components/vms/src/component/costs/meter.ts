@@ -1,7 +1,7 @@
 /** Measures what the VMs on this machine send, write and compute. */
 import type { Clock } from '@mycelium/interface'
 import type { VolumeWrites } from '@mycelium/storage'
-import { addCosts, type Cost, costBetween, NO_COST } from '../../core/cost-history.ts'
+import { addCosts, type Cost, costBetween, NO_COST } from '../../core/costs/cost-history.ts'
 import type { VmDefinition } from '../definition.ts'
 import { readTranslatedBytes, readUsedMs, readWrittenBytes } from '../load/proc-files.ts'
 import { identityOf, type MeasuredHosts, pidsOf } from '../load/reporter.ts'

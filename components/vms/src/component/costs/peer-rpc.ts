@@ -1,7 +1,7 @@
 import { PeerRequest } from '@mycelium/component/peers'
 import * as z from 'zod'
-import type { CostSlot } from '../../core/cost-history.ts'
-import { costSlots } from '../schemas/costs.ts'
+import type { CostSlot } from '../../core/costs/cost-history.ts'
+import { costSlots } from '../../schemas/costs.ts'
 
 export interface CostsRequest {
   /** The VM's id, which a later VM of the same name does not share. */

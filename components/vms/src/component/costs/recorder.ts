@@ -19,7 +19,7 @@ import {
   SLOT_MS,
   slotOf,
   summarize,
-} from '../../core/cost-history.ts'
+} from '../../core/costs/cost-history.ts'
 import { CostMeter, type CostMeterDeps, type MeteredVm } from './meter.ts'
 import { COSTS, type CostsRequest, type CostsResponse } from './peer-rpc.ts'
 import { readCosts, writeCosts } from './store.ts'

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { readStateFile, writeStateFile } from '@mycelium/component'
 import { jsonCodec } from '@mycelium/component/records'
 import * as z from 'zod'
-import type { CostSlot } from '../../core/cost-history.ts'
-import { costSlots } from '../schemas/costs.ts'
+import type { CostSlot } from '../../core/costs/cost-history.ts'
+import { costSlots } from '../../schemas/costs.ts'
 
 /** The slots of each VM, by its id. */
 export type SavedCosts = Readonly<Record<string, readonly CostSlot[]>>

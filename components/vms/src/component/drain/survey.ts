@@ -3,9 +3,9 @@ import { type Departure, isDrained, type Workload } from '@mycelium/component'
 import type { AbortOptions, Clock, NodeId } from '@mycelium/interface'
 import type { VolumeView } from '@mycelium/storage/component'
 import type { VmDefinition } from '../definition.ts'
-import { standbysWithFiles } from '../describe.ts'
+import { standbysWithFiles } from '../describe/describe-vm.ts'
 import type { KnownHost } from '../placement/fit-hosts.ts'
-import type { VmManager } from '../manager/vm-manager.ts'
+import type { VmManager } from '../vm-manager.ts'
 
 export interface DrainDeps {
   readonly clock: Clock

@@ -6,12 +6,12 @@ import { isDeepStrictEqual } from 'node:util'
 import { ownLoaderOf } from '@mycelium/images'
 import { toDo } from '@mycelium/interface/errors'
 import type { CommandInput } from '../commands.ts'
-import { diskBytesOf } from '../../core/disk-growth.ts'
+import { diskBytesOf } from '../../core/disks/disk-growth.ts'
 import type { VmDefinition } from '../definition.ts'
 import type { PlatformPlan } from '../placement/fit-hosts.ts'
 import type { FoundImage } from '../images/image-manager.ts'
 import type { Unmet } from '../manifest-changes.ts'
-import type { VmManager } from '../manager/vm-manager.ts'
+import type { VmManager } from '../vm-manager.ts'
 
 type NewVm = CommandInput<'vm.create'>
 

@@ -3,23 +3,28 @@ import { randomBytes } from 'node:crypto'
 import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { toDo } from '@mycelium/interface/errors'
-import { delayTroubleOf } from '../../core/delay-texts.ts'
+import { delayTroubleOf } from '../../core/health/delay-texts.ts'
 import type { CommandInput, CommandResult } from '../commands.ts'
-import { undone } from '../../core/conversion.ts'
-import { bestStandby, describeLack, hasRoom, whyNotNew } from '../../core/plan-vm-hosts.ts'
-import { reservesMemory } from '../../core/vm-memory.ts'
-import { checkScratchHost } from '../conversion/scratch-host.ts'
+import { undone } from '../../core/disks/conversion.ts'
+import {
+  bestStandby,
+  describeLack,
+  hasRoom,
+  whyNotNew,
+} from '../../core/placement/plan-vm-hosts.ts'
+import { reservesMemory } from '../../core/memory/vm-memory.ts'
+import { checkScratchHost } from '../volume/scratch-host.ts'
 import type { CostRecorder } from '../costs/recorder.ts'
 import { type VmDefinition, withVersion } from '../definition.ts'
-import { standbysIn, describeVm, fixOfLost, withPowerCut } from '../describe.ts'
-import { describeLoss, fixOfLostDisk, isDiskLost } from '../health/describe-files.ts'
-import { planBoot } from '../host/plan-boot.ts'
+import { standbysIn, describeVm, fixOfLost, withPowerCut } from '../describe/describe-vm.ts'
+import { describeLoss, fixOfLostDisk, isDiskLost } from '../disks/describe-files.ts'
+import { planBoot } from '../placement/plan-boot.ts'
 import { stateOf, type VmView } from '../leases/vm-view.ts'
 import type { WriteOffInit } from '../leases/vm-leases.ts'
 import { describeSystemAge } from '../images/system-age.ts'
-import { describeUsage } from '../load/describe-usage.ts'
+import { describeUsage } from '../describe/describe-usage.ts'
 import { checkRoomToBoot } from '../placement/room-to-boot.ts'
-import type { VmManager } from '../manager/vm-manager.ts'
+import type { VmManager } from '../vm-manager.ts'
 import { checkStopped } from '../volume/vm-volumes.ts'
 
 /** The most console lines that `vm.show` returns. */

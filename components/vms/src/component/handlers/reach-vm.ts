@@ -3,7 +3,7 @@ import { setTimeout } from 'node:timers/promises'
 import type { AbortOptions } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from '../commands.ts'
 import { definitionOf, describeNow } from './lifecycle.ts'
-import type { VmManager } from '../manager/vm-manager.ts'
+import type { VmManager } from '../vm-manager.ts'
 
 /** The delay between connection attempts. */
 const RETRY_MS = 200

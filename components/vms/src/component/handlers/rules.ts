@@ -4,7 +4,7 @@ import { changeRules } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from '../commands.ts'
 import { type VmDefinition, withVersion } from '../definition.ts'
-import type { VmManager } from '../manager/vm-manager.ts'
+import type { VmManager } from '../vm-manager.ts'
 import { definitionOf, describeNow } from './lifecycle.ts'
 
 export async function vmRules(

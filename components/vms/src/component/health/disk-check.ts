@@ -11,11 +11,11 @@ import {
 import type { Clock, MonotonicMs, NodeId, UnixMs } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
 import { FINDINGS } from '../findings.ts'
-import type { HostState } from '../channels/host-wire.ts'
+import type { HostState } from '../../host-protocol/host-wire.ts'
 import type { VmView } from '../leases/vm-view.ts'
-import { fixOfLostDisk } from './describe-files.ts'
-import type { DiskCopies } from './disk-copies.ts'
-import type { FileReport } from './file-reports.ts'
+import { fixOfLostDisk } from '../disks/describe-files.ts'
+import type { DiskCopies } from '../disks/disk-copies.ts'
+import type { FileReport } from '../offer/file-reports.ts'
 import { RecentFault } from './recent-fault.ts'
 
 /**

@@ -3,11 +3,11 @@ import { readFile } from 'node:fs/promises'
 import type { Directory, Finding, Offer } from '@mycelium/component'
 import type { Clock, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
-import { pageAdvice } from '../../core/host-pages.ts'
-import { REPLACED_FILES_SERVICE, replacedFilesAdvice } from '../../core/replaced-files.ts'
-import { cgroupsAbove, swapAdvice } from '../../core/swap.ts'
-import type { LocalHost } from '../reconciler/local-host.ts'
-import { runsReplacedFiles } from '../renewal/replaced-files.ts'
+import { pageAdvice } from '../../core/health/host-pages.ts'
+import { REPLACED_FILES_SERVICE, replacedFilesAdvice } from '../../core/health/replaced-files.ts'
+import { cgroupsAbove, swapAdvice } from '../../core/health/swap.ts'
+import type { LocalHost } from '../supervisor/local-host.ts'
+import { runsReplacedFiles } from '../../replaced-files.ts'
 
 /** The time between two checks. Each reads the memory maps of two processes for each guest. */
 const CHECK_MS = 30_000

@@ -3,7 +3,7 @@ import type { Clock, MonotonicMs } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
 import { FINDINGS } from '../findings.ts'
 import type { ImageRef } from '../images/image-manager.ts'
-import { imagesOf } from '../own-loader/extra-images.ts'
+import { imagesOf } from '../images/boot-files.ts'
 import { RecentFault } from './recent-fault.ts'
 
 /** The delay before a failed fetch of an image is retried. */

@@ -1,7 +1,7 @@
 import type { Finding } from '@mycelium/component'
 import type { Clock } from '@mycelium/interface'
 import { FINDINGS } from '../findings.ts'
-import type { HostState } from '../channels/host-wire.ts'
+import type { HostState } from '../../host-protocol/host-wire.ts'
 import { RecentFault } from './recent-fault.ts'
 
 /** Turns what the host process of one VM says about its QEMU into a fault. */

@@ -1,6 +1,6 @@
 import type { Finding } from '@mycelium/component'
 import type { Clock, MonotonicMs } from '@mycelium/interface'
-import type { HostState } from '../channels/host-wire.ts'
+import type { HostState } from '../../host-protocol/host-wire.ts'
 import type { VmDefinition } from '../definition.ts'
 import { FINDINGS } from '../findings.ts'
 import { RecentFault } from './recent-fault.ts'

@@ -1,6 +1,6 @@
 import { type CommandSpecs, nothing, unixSeconds } from '@mycelium/component'
 import * as z from 'zod'
-import { FIRMWARES } from '../own-loader/fields.ts'
+import { FIRMWARES } from '../../schemas/own-loader.ts'
 
 export const imageName = z
   .string()

@@ -1,5 +1,5 @@
 import type { Handlers } from '@mycelium/component'
-import { openIncoming } from '../cli/incoming.ts'
+import { openIncoming } from './incoming.ts'
 import type { IMAGE_COMMANDS } from './commands.ts'
 import { describeImage } from './describe.ts'
 import type { ImageJobs } from './image-jobs.ts'

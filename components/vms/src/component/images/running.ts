@@ -1,6 +1,6 @@
 import type { Links, NodeContext, Providing } from '@mycelium/component'
 import type { IMAGE_COMMANDS } from './commands.ts'
-import type { HostingOfNode } from '../hosting/hosting.ts'
+import type { HostingOfNode } from '../offer/hosting.ts'
 import { imageHandlers } from './handlers.ts'
 import { ImageManager } from './image-manager.ts'
 

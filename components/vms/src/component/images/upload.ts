@@ -11,7 +11,7 @@ import { converse } from '@mycelium/component/conversation'
 import { makeFolders } from '@mycelium/disk'
 import { readSparse, type SparseChunks, writeSparse } from '@mycelium/images'
 import * as z from 'zod'
-import { PIPED_BYTES_MAX } from '../cli/incoming.ts'
+import { PIPED_BYTES_MAX } from './incoming.ts'
 import { type CommandOptions, type CommandResult, execute } from '../commands.ts'
 import { incomingFolder } from '../folders.ts'
 

@@ -4,7 +4,7 @@ import { PeerRequest, type PeerRequestDeps } from '@mycelium/component/peers'
 import type { Logger, MonotonicMs, NodeId } from '@mycelium/interface'
 import * as z from 'zod'
 import { VMS_SERVICE } from '../../constants.ts'
-import type { Loads, MachineLoad } from '../../core/machine-load.ts'
+import type { Loads, MachineLoad } from '../../core/load/machine-load.ts'
 
 /** How long a response is reused, since one command may plan several times. */
 const REUSE_MS = 4_000

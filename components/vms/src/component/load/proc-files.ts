@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
 import { open, readFile } from 'node:fs/promises'
 import { readThreadTimes } from '@mycelium/interface/system'
-import type { CpuReading } from '../../core/cpu-meter.ts'
+import type { CpuReading } from '../../core/load/cpu-meter.ts'
 
 /** The length of a tick in these files (`USER_HZ`). */
 const TICK_MS = 10

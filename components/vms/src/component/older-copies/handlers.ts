@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { ConflictError, NotReadyError, UsageError, withRemedy } from '@mycelium/component'
 import { renderDuration } from '@mycelium/component/cli'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
-import { type BootableCopy, newestOf, withCopiesSetAside } from '../../core/older-copies.ts'
+import { type BootableCopy, newestOf, withCopiesSetAside } from '../../core/disks/older-copies.ts'
 import type { CommandInput, CommandResult } from '../commands.ts'
 import { type VmDefinition, volumeNameOf, withVersion } from '../definition.ts'
 import {

@@ -10,10 +10,10 @@ import { vmName } from '../commands.ts'
 import { storageId, type VmDefinition } from '../definition.ts'
 import { diskFolderOf } from '../folders.ts'
 import { definitionOf } from '../handlers/lifecycle.ts'
-import type { VmManagerDeps } from '../manager/context.ts'
-import type { VmManager } from '../manager/vm-manager.ts'
-import { vmNameOf } from '../reconciler/disk-folders.ts'
-import { deleteCopy, findSetAside, moveIntoUse, readBootableCopies } from './copy-folders.ts'
+import type { VmManagerDeps } from '../context.ts'
+import type { VmManager } from '../vm-manager.ts'
+import { vmNameOf } from '../disks/disk-folders.ts'
+import { deleteCopy, findSetAside, moveIntoUse, readBootableCopies } from '../disks/copy-folders.ts'
 
 /** The interval between checks of whether a copy has been closed. */
 const POLL_INTERVAL_MS = 100

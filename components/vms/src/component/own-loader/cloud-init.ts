@@ -2,7 +2,7 @@
 import { UsageError } from '@mycelium/component'
 import { decodeText } from '@mycelium/component/core'
 import { publicKeyLine } from '@mycelium/component/ssh-key'
-import { USER_DATA_BYTES_MAX } from './fields.ts'
+import { USER_DATA_BYTES_MAX } from '../../schemas/own-loader.ts'
 
 export interface CloudFields {
   cloudInit?: string

@@ -5,9 +5,9 @@ import { ownLoaderOf } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
 import type { CommandInput } from '../commands.ts'
 import type { ImageRef } from '../images/image-manager.ts'
-import type { VmManager } from '../manager/vm-manager.ts'
+import type { VmManager } from '../vm-manager.ts'
 import type { OpenedVm } from '../secret.ts'
-import type { ExtraImages } from './extra-images.ts'
+import type { ExtraImages } from '../images/boot-files.ts'
 
 const TPM_KEY_BYTES = 32
 

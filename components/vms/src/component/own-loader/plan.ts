@@ -5,7 +5,7 @@ import { type BootImage, ownLoaderOf } from '@mycelium/images'
 import type { CommandInput } from '../commands.ts'
 import type { VmDefinition } from '../definition.ts'
 import { cleanCloudFields, type CloudFields } from './cloud-init.ts'
-import { SHUTDOWN_SECONDS } from './fields.ts'
+import { SHUTDOWN_SECONDS } from '../../schemas/own-loader.ts'
 
 type Image = Pick<BootImage, 'kernelArguments'>
 

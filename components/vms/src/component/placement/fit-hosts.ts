@@ -13,10 +13,14 @@ import {
   withOwnCpu,
 } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
-import { type HostCandidate, planVmHosts, type VmHostsPlan } from '../../core/plan-vm-hosts.ts'
-import type { DelayReport } from '../../core/delay-watch.ts'
+import {
+  type HostCandidate,
+  planVmHosts,
+  type VmHostsPlan,
+} from '../../core/placement/plan-vm-hosts.ts'
+import type { DelayReport } from '../../core/health/delay-watch.ts'
 import type { VmDefinition } from '../definition.ts'
-import type { FileReport } from '../health/file-reports.ts'
+import type { FileReport } from '../offer/file-reports.ts'
 import { withAvxOf, withoutAvx } from './guest-avx.ts'
 
 /** A candidate host with the capabilities that it advertises. */

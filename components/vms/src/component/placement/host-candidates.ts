@@ -4,7 +4,7 @@ import type { Fabric } from '@mycelium/fabric'
 import type { NodeId } from '@mycelium/interface'
 import type { NodeRecord } from '@mycelium/spores'
 import type { PrimaryState } from '@mycelium/spores/component'
-import { areApart } from '../../core/vm-layout.ts'
+import { areApart } from '../../core/placement/vm-layout.ts'
 import {
   type GuestSize,
   type HostedVm,
@@ -13,7 +13,7 @@ import {
   KEPT_MEBIBYTES,
   memoryKept,
   memoryTaken,
-} from '../../core/vm-memory.ts'
+} from '../../core/memory/vm-memory.ts'
 import type { VmDefinition } from '../definition.ts'
 import type { KnownHost } from './fit-hosts.ts'
 import { nodeOf } from '../leases/vm-view.ts'

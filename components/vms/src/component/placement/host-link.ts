@@ -1,7 +1,7 @@
 /** Estimates the link between the hosts of a VM, from what they have published. */
-import type { HostLink } from '../../core/link-estimate.ts'
-import type { GuestSize } from '../../core/vm-memory.ts'
-import { siteDelayOf } from '../../core/vm-sites.ts'
+import type { HostLink } from '../../core/placement/link-estimate.ts'
+import type { GuestSize } from '../../core/memory/vm-memory.ts'
+import { siteDelayOf } from '../../core/placement/vm-sites.ts'
 import type { VmDefinition } from '../definition.ts'
 import type { KnownHost } from './fit-hosts.ts'
 

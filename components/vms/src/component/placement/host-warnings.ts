@@ -2,11 +2,11 @@
 import { hostArchitecture } from '@mycelium/images'
 import type { NodeId } from '@mycelium/interface'
 import { toDo } from '@mycelium/interface/errors'
-import { guestFirst, mayJoin, whyNotNew } from '../../core/plan-vm-hosts.ts'
-import { type GuestSize, keptBeside, memoryFor } from '../../core/vm-memory.ts'
+import { guestFirst, mayJoin, whyNotNew } from '../../core/placement/plan-vm-hosts.ts'
+import { type GuestSize, keptBeside, memoryFor } from '../../core/memory/vm-memory.ts'
 import type { VmDefinition } from '../definition.ts'
 import { type KnownHost, planPlatform, type PlatformPlan } from './fit-hosts.ts'
-import { tuningWarnings } from '../tuning/warnings.ts'
+import { tuningWarnings } from './tuning-warnings.ts'
 
 /** A VM that exists or is planned. */
 type PlacedVm = Pick<

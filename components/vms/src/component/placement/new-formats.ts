@@ -4,7 +4,7 @@ import { publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { lanMacOf } from '@mycelium/lan'
 import type { PrimaryState } from '@mycelium/spores/component'
-import { withColdCeiling } from '../../core/vm-memory.ts'
+import { withColdCeiling } from '../../core/memory/vm-memory.ts'
 import { type VmDefinition, withVersion } from '../definition.ts'
 import type { Placement } from './placement.ts'
 

@@ -6,8 +6,8 @@ import {
   roomOn,
   whyLittleRoom,
   whyNotNew,
-} from '../../core/plan-vm-hosts.ts'
-import { type HostRole, memoryFor } from '../../core/vm-memory.ts'
+} from '../../core/placement/plan-vm-hosts.ts'
+import { type HostRole, memoryFor } from '../../core/memory/vm-memory.ts'
 import type { VmDefinition } from '../definition.ts'
 
 /**

@@ -1,6 +1,6 @@
 import type { AbortOptions } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
-import type { VmManager } from '../manager/vm-manager.ts'
+import type { VmManager } from '../vm-manager.ts'
 
 /** Changes the hosts of a VM, unless another node has done so since `before` was read. */
 export async function setHosts(

@@ -17,10 +17,10 @@ import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import { ChannelStream } from '@mycelium/lan'
 import { definitionOf } from '../handlers/lifecycle.ts'
-import type { VmManagerDeps } from '../manager/context.ts'
-import type { VmManager } from '../manager/vm-manager.ts'
+import type { VmManagerDeps } from '../context.ts'
+import type { VmManager } from '../vm-manager.ts'
 import { checkHasScreen } from './no-screen.ts'
-import { leadToScreen } from './serve-screens.ts'
+import { leadToScreen } from '../../host-protocol/screen-channel.ts'
 
 /** The channel purpose. It does not begin with `vm/`, so VM host processes cannot open it. */
 const PREFIX = 'vm-screen/1/'

@@ -12,7 +12,7 @@ import { startAgain, vmDelete, vmStop } from '../handlers/lifecycle.ts'
 import { type VmLockDeps, withVmLock } from '../leases/vm-lock.ts'
 import { askStopped } from './host-snapshots.ts'
 import { connectCopy, type CopyRpcDeps } from './peer-rpc.ts'
-import type { VmTemplate } from './template.ts'
+import type { VmTemplate } from '../template.ts'
 
 const MEBIBYTE = 2 ** 20
 

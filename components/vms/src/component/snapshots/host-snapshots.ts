@@ -5,7 +5,7 @@ import { within } from '@mycelium/interface/system'
 import * as z from 'zod'
 import type { VmDefinition } from '../definition.ts'
 import { askCopy, type CopyRpcDeps } from './peer-rpc.ts'
-import type { CopyRequest } from './requests.ts'
+import type { CopyRequest } from '../../host-protocol/snapshot-requests.ts'
 
 /** How long a host may take to list its snapshots, while a host process starts or ends. */
 const LIST_MS_MAX = 10_000

@@ -11,8 +11,8 @@ import type { NodeId } from '@mycelium/interface'
 import { within } from '@mycelium/interface/system'
 import { performDiskRequest } from '@mycelium/storage/component'
 import type { VmDefinition } from '../definition.ts'
-import { diskNameOf } from '../reconciler/disk-folders.ts'
-import type { VmManager } from '../manager/vm-manager.ts'
+import { diskNameOf } from '../disks/disk-folders.ts'
+import type { VmManager } from '../vm-manager.ts'
 import {
   type CopyRequest,
   type IdleRequest,
@@ -20,7 +20,7 @@ import {
   performSnapshotRequest,
   scrubRequest,
   snapshotRequest,
-} from './requests.ts'
+} from '../../host-protocol/snapshot-requests.ts'
 
 /** How long a host process has to accept a channel. One of an earlier release never does. */
 const OPEN_MS_MAX = 5_000

@@ -11,9 +11,9 @@ import { PeerChannel, type PeerChannelDeps } from '@mycelium/component/peers'
 import type { BulkChannel, Clock, NodeId } from '@mycelium/interface'
 import { pause, within } from '@mycelium/interface/system'
 import type { VmDefinition } from '../definition.ts'
-import type { VmManager } from '../manager/vm-manager.ts'
+import type { VmManager } from '../vm-manager.ts'
 import { copyNameOf, LocalCopy } from './local-copies.ts'
-import type { CopyRequest } from './requests.ts'
+import type { CopyRequest } from '../../host-protocol/snapshot-requests.ts'
 
 /** The channel purpose, followed by the VM's name and the name of its directory. */
 const PREFIX = 'vm-snapshots/1/'

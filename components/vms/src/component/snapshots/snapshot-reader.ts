@@ -12,7 +12,7 @@ import { DiskMap } from '@mycelium/storage/core'
 import type { VmDefinition } from '../definition.ts'
 import { holdersOf, snapshotsByHost } from './host-snapshots.ts'
 import { connectCopy, type CopyLink, type CopyRpcDeps } from './peer-rpc.ts'
-import { changeBytesOf, type SnapshotRequest } from './requests.ts'
+import { changeBytesOf, type SnapshotRequest } from '../../host-protocol/snapshot-requests.ts'
 
 /** How long a request is repeated, which outlasts a failover and a restart of a daemon. */
 const PATIENCE_MS = 120_000

@@ -2,7 +2,7 @@ import { ReconcileLoop } from '@mycelium/component'
 import { keptSnapshots } from '@mycelium/storage/component'
 import * as z from 'zod'
 import type { VmDefinition } from '../definition.ts'
-import { diskNameOf } from '../reconciler/disk-folders.ts'
+import { diskNameOf } from '../disks/disk-folders.ts'
 import { askCopy, type CopyRpcDeps } from './peer-rpc.ts'
 
 const POLL_INTERVAL_MS = 2_000

@@ -11,7 +11,7 @@ import {
 } from '@mycelium/storage/component'
 import * as z from 'zod'
 import type { VmDefinition } from '../definition.ts'
-import { diskNameOf } from '../reconciler/disk-folders.ts'
+import { diskNameOf } from '../disks/disk-folders.ts'
 import { askStopped, completeHostsOf, holdersOf, snapshotsByHost } from './host-snapshots.ts'
 import { askCopy, type CopyRpcDeps, isTransient } from './peer-rpc.ts'
 

@@ -18,7 +18,7 @@ import { holdersOf, snapshotsByHost } from './host-snapshots.ts'
 import { rollBack, type RollbackDeps } from './rollback.ts'
 import { openSnapshot } from './snapshot-reader.ts'
 import { changeSnapshots, checkUsable, takeSnapshot } from './take.ts'
-import { templateOf, type VmTemplate } from './template.ts'
+import { templateOf, type VmTemplate } from '../template.ts'
 
 /** The snapshots of VMs. Those of a VM on a volume are that volume's. */
 export class NetworkVmDisks implements VmDisks {

@@ -4,8 +4,12 @@ import type { VolumeWrites } from '@mycelium/storage'
 import type { Volumes } from '@mycelium/storage/component'
 import * as z from 'zod'
 import { volumeNameOf } from '../definition.ts'
-import { partsOf } from '../channels/purposes.ts'
-import { volumeRequest, encodeDiskMessage, receiveDiskMessage } from './disk-wire.ts'
+import { partsOf } from '../../host-protocol/purposes.ts'
+import {
+  volumeRequest,
+  encodeDiskMessage,
+  receiveDiskMessage,
+} from '../../host-protocol/disk-wire.ts'
 
 /**
  * The duration of the volume's lease as a fraction of the VM's. Each is renewed after a third of

@@ -5,7 +5,7 @@ import { afterAll, expect, it } from 'vitest'
 import { readCloudOptions } from '../../../src/component/cli/cloud-options.ts'
 import { VM_COMMANDS } from '../../../src/component/commands.ts'
 import { cleanCloudFields } from '../../../src/component/own-loader/cloud-init.ts'
-import { USER_DATA_BYTES_MAX } from '../../../src/component/own-loader/fields.ts'
+import { USER_DATA_BYTES_MAX } from '../../../src/schemas/own-loader.ts'
 import { planOwnLoader } from '../../../src/component/own-loader/plan.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'cloud-options-'))

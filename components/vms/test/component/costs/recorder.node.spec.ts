@@ -6,10 +6,10 @@ import { createTestNetwork } from '@mycelium/component/testing'
 import { createVirtualClock } from '@mycelium/simulator'
 import { VirtualTime } from '@mycelium/test-support/virtual-time'
 import { expect, it, onTestFinished } from 'vitest'
-import type { HostState } from '../../../src/component/channels/host-wire.ts'
+import type { HostState } from '../../../src/host-protocol/host-wire.ts'
 import type { MeteredVm } from '../../../src/component/costs/meter.ts'
 import { CostRecorder } from '../../../src/component/costs/recorder.ts'
-import { costMetrics } from '../../../src/core/vm-figures.ts'
+import { costMetrics } from '../../../src/core/describe/vm-figures.ts'
 
 const MINUTE_MS = 60_000
 

@@ -12,7 +12,7 @@ import {
   vmStart,
 } from '../../../src/component/handlers/lifecycle.ts'
 import type { VmView } from '../../../src/component/leases/vm-view.ts'
-import type { VmManager } from '../../../src/component/manager/vm-manager.ts'
+import type { VmManager } from '../../../src/component/vm-manager.ts'
 import { someVm } from '../../some-vm.ts'
 
 const [a, b, c] = ['a', 'b', 'c'] as NodeId[] as [NodeId, NodeId, NodeId]

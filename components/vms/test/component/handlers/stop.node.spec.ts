@@ -11,9 +11,9 @@ import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { VmDefinition } from '../../../src/component/definition.ts'
 import { vmStop } from '../../../src/component/handlers/lifecycle.ts'
-import { type Holding, HostSurvey } from '../../../src/component/reconciler/host-survey.ts'
+import { type Holding, HostSurvey } from '../../../src/component/leases/host-survey.ts'
 import { VmLeases } from '../../../src/component/leases/vm-leases.ts'
-import type { VmManager } from '../../../src/component/manager/vm-manager.ts'
+import type { VmManager } from '../../../src/component/vm-manager.ts'
 import { someVm } from '../../some-vm.ts'
 
 const NODES = ['asker', 'active', 'standby'] as [NodeId, NodeId, NodeId]

@@ -1,6 +1,6 @@
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it } from 'vitest'
-import type { HostState } from '../../../src/component/channels/host-wire.ts'
+import type { HostState } from '../../../src/host-protocol/host-wire.ts'
 import { REPAIRED_SHOWN_MS } from '../../../src/component/health/recent-fault.ts'
 import {
   HANDOVER_MS,

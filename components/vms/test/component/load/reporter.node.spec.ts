@@ -8,7 +8,7 @@ import { createRegion } from '@mycelium/ram'
 import { createVirtualClock } from '@mycelium/simulator'
 import { VirtualTime } from '@mycelium/test-support/virtual-time'
 import { expect, it, onTestFinished } from 'vitest'
-import { describeUsage } from '../../../src/component/load/describe-usage.ts'
+import { describeUsage } from '../../../src/component/describe/describe-usage.ts'
 import { LoadSurvey, type LoadSurveyDeps } from '../../../src/component/load/peer-rpc.ts'
 import {
   readTranslatedBytes,

@@ -3,7 +3,7 @@ import type { ArmTraits, HostAbilities } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
 import { createVirtualClock } from '@mycelium/simulator'
 import { describe, expect, it } from 'vitest'
-import { abilitiesIn, detailsOf } from '../../../src/component/hosting/abilities.ts'
+import { abilitiesIn, detailsOf } from '../../../src/component/offer/abilities.ts'
 import { VMS_SERVICE } from '../../../src/constants.ts'
 import {
   decodeDefinition,
@@ -13,9 +13,9 @@ import {
 } from '../../../src/component/definition.ts'
 import { planPlatform } from '../../../src/component/placement/fit-hosts.ts'
 import { hostWarnings } from '../../../src/component/placement/host-warnings.ts'
-import { planBoot } from '../../../src/component/host/plan-boot.ts'
+import { planBoot } from '../../../src/component/placement/plan-boot.ts'
 import { Placement, type PlacementDeps } from '../../../src/component/placement/placement.ts'
-import type { VmManager } from '../../../src/component/manager/vm-manager.ts'
+import type { VmManager } from '../../../src/component/vm-manager.ts'
 import { someVm } from '../../some-vm.ts'
 
 const EMULATING: HostAbilities = { architecture: 'aarch64', machineTypes: ['virt-7.2'] }

@@ -5,7 +5,7 @@ import {
   abilitiesIn,
   detailsOf,
   READS_DEFINITIONS,
-} from '../../../src/component/hosting/abilities.ts'
+} from '../../../src/component/offer/abilities.ts'
 import {
   judgeHosts,
   type KnownHost,

@@ -1,7 +1,7 @@
 import type { HostAbilities } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
 import { expect, it } from 'vitest'
-import { abilitiesIn, detailsOf } from '../../../src/component/hosting/abilities.ts'
+import { abilitiesIn, detailsOf } from '../../../src/component/offer/abilities.ts'
 import { hostWarnings } from '../../../src/component/placement/host-warnings.ts'
 
 const X86: HostAbilities = { architecture: 'x86_64', machineTypes: ['pc-q35-7.2'] }

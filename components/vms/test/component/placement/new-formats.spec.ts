@@ -12,9 +12,9 @@ import {
   type VmDefinition,
   withVersion,
 } from '../../../src/component/definition.ts'
-import { planBoot } from '../../../src/component/host/plan-boot.ts'
-import { detailsOf, readerDetails } from '../../../src/component/hosting/abilities.ts'
-import type { VmManager } from '../../../src/component/manager/vm-manager.ts'
+import { planBoot } from '../../../src/component/placement/plan-boot.ts'
+import { detailsOf, readerDetails } from '../../../src/component/offer/abilities.ts'
+import type { VmManager } from '../../../src/component/vm-manager.ts'
 import { planLanMac, withNewDevices } from '../../../src/component/placement/new-formats.ts'
 import { Placement, type PlacementDeps } from '../../../src/component/placement/placement.ts'
 import { someVm } from '../../some-vm.ts'

@@ -3,7 +3,7 @@ import { hostArchitecture } from '@mycelium/images'
 import type { NodeId } from '@mycelium/interface'
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it } from 'vitest'
-import { detailsOf } from '../../../src/component/hosting/abilities.ts'
+import { detailsOf } from '../../../src/component/offer/abilities.ts'
 import { VM_COMMANDS } from '../../../src/component/commands.ts'
 import {
   decodeDefinition,
@@ -13,10 +13,10 @@ import {
 } from '../../../src/component/definition.ts'
 import { vmPlan } from '../../../src/component/handlers/create.ts'
 import { vmMigrate } from '../../../src/component/handlers/lifecycle.ts'
-import { planBoot } from '../../../src/component/host/plan-boot.ts'
+import { planBoot } from '../../../src/component/placement/plan-boot.ts'
 import { Placement, type PlacementDeps } from '../../../src/component/placement/placement.ts'
-import { templateOf } from '../../../src/component/snapshots/template.ts'
-import type { VmManager } from '../../../src/component/manager/vm-manager.ts'
+import { templateOf } from '../../../src/component/template.ts'
+import type { VmManager } from '../../../src/component/vm-manager.ts'
 import { someVm } from '../../some-vm.ts'
 
 const LABELS = new Map(Object.entries({ a: [], b: ['ssd'], c: ['ssd', 'loud'], d: ['ssd'] }))

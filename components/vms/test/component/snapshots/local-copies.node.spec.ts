@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createSystemClock } from '@mycelium/interface/system'
 import { expect, it, onTestFinished } from 'vitest'
-import type { VmManager } from '../../../src/component/manager/vm-manager.ts'
-import { IdleDisks } from '../../../src/component/snapshots/idle-disks.ts'
+import type { VmManager } from '../../../src/component/vm-manager.ts'
+import { IdleDisks } from '../../../src/component/disks/idle-disks.ts'
 import { copyNameOf, LocalCopy } from '../../../src/component/snapshots/local-copies.ts'
-import type { CopyRequest } from '../../../src/component/snapshots/requests.ts'
+import type { CopyRequest } from '../../../src/host-protocol/snapshot-requests.ts'
 import { someVm } from '../../some-vm.ts'
 
 const vm = someVm({ isStopped: true, isFilling: true, disk: { bytes: 2 ** 20 } })

@@ -11,12 +11,12 @@ import {
   decodeToHost,
   encodeControl,
   type Surroundings,
-} from '../../../src/component/channels/host-wire.ts'
-import { machineOf } from '../../../src/component/host/guest-role.ts'
-import { SurroundingsSurvey } from '../../../src/component/manager/surroundings.ts'
-import { diskOf } from '../../../src/component/reconciler/disk-folders.ts'
-import { setupOf } from '../../../src/component/reconciler/host-setup.ts'
-import { IdleDisks } from '../../../src/component/snapshots/idle-disks.ts'
+} from '../../../src/host-protocol/host-wire.ts'
+import { machineOf } from '../../../src/host-process/guest-role.ts'
+import { SurroundingsSurvey } from '../../../src/component/supervisor/surroundings.ts'
+import { diskOf } from '../../../src/component/disks/disk-folders.ts'
+import { setupOf } from '../../../src/component/supervisor/host-setup.ts'
+import { IdleDisks } from '../../../src/component/disks/idle-disks.ts'
 import { someVm } from '../../some-vm.ts'
 
 const { hardware: _, ...vm } = someVm({ isStopped: true, disk: { bytes: 2 ** 20 } })
