@@ -1,23 +1,18 @@
 /** The library that gives a guest's network card its offloads. `native/src/card` has its source. */
-import { fileURLToPath } from 'node:url'
 import type { AbortOptions } from '@mycelium/interface'
 import { pathOf } from './core/qemu-descriptors.ts'
-import { PinnedFile } from './pinned-file.ts'
+import { prebuiltLibrary } from './prebuilds.ts'
 import { type QemuProbe, queryQemu } from './qemu/probe.ts'
 import { createProbeSpawner, type QemuSpawner } from './qemu/spawner.ts'
 import { qemuUser } from './qemu/user.ts'
 
-/** This path is right from src/, dist/ and a bundle's dist/. */
-const LIBRARY = `../prebuilds/linux-${process.arch}/network_card.so`
-
-let library: PinnedFile | undefined
+const library = prebuiltLibrary('network_card')
 
 /** Loads the library into a QEMU. One that fails to load it refuses to start with such a card. */
 export const cardLibrary = {
   /** The descriptors that QEMU must inherit. */
   get descriptors(): readonly number[] {
-    library ??= new PinnedFile(fileURLToPath(new URL(LIBRARY, import.meta.url)))
-    return [library.fd]
+    return [library()]
   },
 
   /** Extends QEMU's environment, if its numbers for the descriptors begin with `first`. */

@@ -1,19 +1,16 @@
-import { fileURLToPath } from 'node:url'
 import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { createRegion, type Region } from '@mycelium/ram'
 import { pathOf } from './core/qemu-descriptors.ts'
 import { QemuStartError, StateError } from './errors.ts'
-import { PinnedFile } from './pinned-file.ts'
+import { prebuiltLibrary } from './prebuilds.ts'
 
 /** Larger chunks need fewer calls, and smaller ones send less for a blinking cursor. */
 const CHUNK_BYTES = 65_536
 /** The size of the origin of the guest's clock, which `running_clock.c` keeps in this memory. */
 const ORIGIN_BYTES = 8
 const FASTEST = { params: { [constants.ZSTD_c_compressionLevel]: 1 } }
-/** This path is right from src/, dist/ and a bundle's dist/. */
-const LIBRARY = `../prebuilds/linux-${process.arch}/device_memory.so`
 
-let library: PinnedFile | undefined
+const library = prebuiltLibrary('device_memory')
 
 interface Chunk {
   /** The memory that QEMU uses. */
@@ -56,8 +53,7 @@ export class DeviceMemory implements Disposable {
 
   /** The descriptors that QEMU must inherit, in this order. */
   get descriptors(): readonly number[] {
-    library ??= new PinnedFile(fileURLToPath(new URL(LIBRARY, import.meta.url)))
-    return [library.fd, this.#region.fd]
+    return [library(), this.#region.fd]
   }
 
   /** Extends QEMU's environment, if its numbers for {@link descriptors} begin with `first`. */

@@ -8,7 +8,6 @@ import { accessSync, constants, readFileSync, readdirSync } from 'node:fs'
 import { isIPv4, isIPv6 } from 'node:net'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
-import { fileURLToPath } from 'node:url'
 import { getSystemErrorName } from 'node:util'
 import { checkRealRange, type MonotonicMs } from '@mycelium/interface'
 import { ipv4Bytes } from '@mycelium/interface/ipv4'
@@ -16,6 +15,7 @@ import { LEASE_TTL_MS_MAX } from '@mycelium/lease/core'
 import { createRegion, type Region } from '@mycelium/ram'
 import { GuardMissingError, GuardStartError } from './errors.ts'
 import { pinOnFirstUse } from './pinned-file.ts'
+import { packageRoot } from './prebuilds.ts'
 
 /** Memory shared with the guard. It starts as zeroes, and serves only one guard. */
 export interface DeadlinePage {
@@ -159,11 +159,10 @@ export interface GuardedProcess {
 /**
  * Returns the path of the guard executable that ships with this package.
  *
- * @param root - the directory that contains `prebuilds/`. The default, one level up, is right for
- * src/, dist/ and a bundle's dist/.
+ * @param root - the directory that contains `prebuilds/`. The default is that of this package.
  * @throws {GuardMissingError}
  */
-export function findGuard(root: string = fileURLToPath(new URL('..', import.meta.url))): string {
+export function findGuard(root: string = packageRoot()): string {
   const path = join(root, `prebuilds/linux-${process.arch}/${GUARD_NAME}`)
   try {
     accessSync(path, constants.X_OK)

@@ -1,15 +1,12 @@
-import { fileURLToPath } from 'node:url'
 import { createRegion, PAGE_BYTES, type Region } from '@mycelium/ram'
 import { DESCRIPTOR, pathOf } from './core/qemu-descriptors.ts'
 import { QemuStartError } from './errors.ts'
-import { PinnedFile } from './pinned-file.ts'
+import { prebuiltLibrary } from './prebuilds.ts'
 
 /** The largest page size of any supported machine. Untouched parts of the log take no memory. */
 const STEP_BYTES = 65_536
-/** This path is right from src/, dist/ and a bundle's dist/. */
-const LIBRARY = `../prebuilds/linux-${process.arch}/hole_log.so`
 
-let library: PinnedFile | undefined
+const library = prebuiltLibrary('hole_log')
 
 /**
  * The log of the holes that QEMU punches into the RAM for a guest's balloon. No tracker of writes
@@ -30,8 +27,7 @@ export class HoleLog implements Disposable {
 
   /** The descriptors that QEMU must inherit, in this order. */
   get descriptors(): readonly number[] {
-    library ??= new PinnedFile(fileURLToPath(new URL(LIBRARY, import.meta.url)))
-    return [library.fd, this.fd]
+    return [library(), this.fd]
   }
 
   /** Extends QEMU's environment, if its numbers for {@link descriptors} begin with `first`. */

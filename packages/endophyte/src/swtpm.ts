@@ -2,20 +2,17 @@
 import { once } from 'node:events'
 import type { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import type { AbortOptions } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { findProgram, unlessAborted } from '@mycelium/interface/system'
 import { pathOf } from './core/qemu-descriptors.ts'
 import { QemuStartError } from './errors.ts'
 import { createDeadlineRegion, type GuardedProcess, spawnGuarded } from './guard.ts'
-import { PinnedFile } from './pinned-file.ts'
+import { prebuiltLibrary } from './prebuilds.ts'
 import { openNamelessFile } from './qemu/nameless-file.ts'
 import { qemuUser } from './qemu/user.ts'
 import { TPM_STATE_BYTES_MAX, type TpmStore } from './disk/tpm-store.ts'
 
-/** This path is right from src/, dist/ and a bundle's dist/. */
-const LIBRARY = `../prebuilds/linux-${process.arch}/tpm_state.so`
 /** The numbers of swtpm's descriptors. `file` is its working copy of the state, in memory. */
 const FD = { errors: 2, control: 3, host: 4, file: 5, library: 6 } as const
 const ARGUMENTS = [
@@ -32,7 +29,7 @@ const INIT = Uint8Array.of(0, 0, 0, 2, 0, 0, 0, 0)
 const PROBE_MS_MAX = 60_000
 const NOT_INSTALLED = 'swtpm is not installed (sudo apt-get install swtpm)'
 
-let library: PinnedFile | undefined
+const library = prebuiltLibrary('tpm_state')
 
 export interface SwtpmDeps {
   /** The place of the state. Without one, the TPM is a scratch TPM. */
@@ -139,7 +136,6 @@ export class Swtpm implements AsyncDisposable {
 async function spawnSwtpm(): Promise<GuardedProcess> {
   const command = findProgram('swtpm')
   if (command === undefined) throw new QemuStartError({ reason: NOT_INSTALLED, output: '' })
-  library ??= new PinnedFile(fileURLToPath(new URL(LIBRARY, import.meta.url)))
   await using file = await openNamelessFile()
   const page = createDeadlineRegion()
   const user = qemuUser('tcg')
@@ -147,7 +143,7 @@ async function spawnSwtpm(): Promise<GuardedProcess> {
     const guarded = await spawnGuarded({
       ...{ command, args: ARGUMENTS, cwd: '/', ...(user && { user }) },
       page: { fd: page.fd, buffer: page.buffer.buffer as ArrayBuffer },
-      stdio: ['ignore', 'ignore', 'pipe', 'pipe', 'pipe', file.fd, library.fd],
+      stdio: ['ignore', 'ignore', 'pipe', 'pipe', 'pipe', file.fd, library()],
       env: { LD_PRELOAD: pathOf(FD.library), MYCELIUM_TPM_SOCKET: `${FD.host}` },
     })
     void guarded.exited.then(() => page.close())
