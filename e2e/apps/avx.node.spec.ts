@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { it, onTestFinished } from 'vitest'
-import { emulatedPlatform } from '../../packages/endophyte/src/core/host-abilities.ts'
+import { emulatedPlatform } from '../../packages/endophyte/src/core/probe/host-abilities.ts'
 import { assertAvx } from './avx/assert-avx.ts'
 import { writeAvxGuest } from './avx/avx-guest.ts'
 

@@ -1,10 +1,10 @@
 /** Checks the CPU of a guest, emulated or under KVM. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { INSTRUCTIONS } from '../../../packages/endophyte/src/core/cpu-features.ts'
-import { createGuardedMachine } from '../../../packages/endophyte/src/guarded-machine.ts'
+import { INSTRUCTIONS } from '../../../packages/endophyte/src/core/probe/cpu-features.ts'
+import { createGuardedMachine } from '../../../packages/endophyte/src/machine/guarded-machine.ts'
 import { type GuestPlatform, probeQemu } from '../../../packages/endophyte/src/index.ts'
-import type { Machine } from '../../../packages/endophyte/src/machine.ts'
+import type { Machine } from '../../../packages/endophyte/src/machine/machine.ts'
 
 const SILENCE_MS_MAX = 300_000
 

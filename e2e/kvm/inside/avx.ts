@@ -1,5 +1,5 @@
 /** The part `avx`: a guest with the CPU that `--survive memory` names can use AVX2. */
-import { acceleratedPlatform } from '../../../packages/endophyte/src/core/host-abilities.ts'
+import { acceleratedPlatform } from '../../../packages/endophyte/src/core/probe/host-abilities.ts'
 import { probeProcessor, probeQemu } from '../../../packages/endophyte/src/index.ts'
 import { assertAvx } from '../../apps/avx/assert-avx.ts'
 import { check } from './check.ts'

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { fstatSync, statSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
-import { cpuModelOf } from '../../../packages/endophyte/src/core/qemu-probe.ts'
-import { createGuardedMachine } from '../../../packages/endophyte/src/guarded-machine.ts'
+import { cpuModelOf } from '../../../packages/endophyte/src/core/qemu/qemu-probe.ts'
+import { createGuardedMachine } from '../../../packages/endophyte/src/machine/guarded-machine.ts'
 import { probeQemu } from '../../../packages/endophyte/src/index.ts'
 import { createMemoryChannelPair } from '../../../packages/interface/src/testing.ts'
 import {

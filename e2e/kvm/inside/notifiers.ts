@@ -5,13 +5,13 @@
  */
 import assert from 'node:assert/strict'
 import { chmodSync, readFileSync } from 'node:fs'
-import { acceleratedPlatform } from '../../../packages/endophyte/src/core/host-abilities.ts'
+import { acceleratedPlatform } from '../../../packages/endophyte/src/core/probe/host-abilities.ts'
 import {
   createGuardedMachine,
   type GuardedMachineInit,
-} from '../../../packages/endophyte/src/guarded-machine.ts'
+} from '../../../packages/endophyte/src/machine/guarded-machine.ts'
 import { probeProcessor, probeQemu } from '../../../packages/endophyte/src/index.ts'
-import type { Machine } from '../../../packages/endophyte/src/machine.ts'
+import type { Machine } from '../../../packages/endophyte/src/machine/machine.ts'
 import { check } from './check.ts'
 import { KernelCalls } from './kernel-calls.ts'
 

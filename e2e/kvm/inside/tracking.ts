@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
-import { createGuardedMachine } from '../../../packages/endophyte/src/guarded-machine.ts'
+import { createGuardedMachine } from '../../../packages/endophyte/src/machine/guarded-machine.ts'
 import { probeQemu, type QemuAccelerator } from '../../../packages/endophyte/src/index.ts'
-import type { Machine } from '../../../packages/endophyte/src/machine.ts'
+import type { Machine } from '../../../packages/endophyte/src/machine/machine.ts'
 import {
   createBoottimeClock,
   createPrimary,

@@ -23,7 +23,7 @@ const BUGS = [
   },
   {
     name: 'a copy joins as it is',
-    file: 'storage/src/core/replica-lifecycle.ts',
+    file: 'storage/src/core/owner/replica-lifecycle.ts',
     right: 'yield* markedOn([...sources, target])',
     wrong: '[]',
   },

@@ -1,7 +1,7 @@
 // The page of a memory file that a host process shares with the guard of its QEMU. Integers are
 // aligned and in native byte order. Each field has one writer, which its comment names first.
 //
-// packages/endophyte/src/guard.ts has the same layout, and its test compares the two.
+// packages/endophyte/src/machine/guard.ts has the same layout, and its test compares the two.
 #pragma once
 
 #include <atomic>

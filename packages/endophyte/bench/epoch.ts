@@ -12,7 +12,10 @@ import { createBoottimeClock, createPrimary, type RamPrimary } from '@mycelium/r
 import { createSystemRandom } from '@mycelium/identity'
 import { createUnixChannels } from '@mycelium/rhizomorph'
 import { median, quantile, spread } from '@mycelium/test-support/statistics'
-import { encodeDeviceState, encodeStateDifference } from '../src/core/state-difference.ts'
+import {
+  encodeDeviceState,
+  encodeStateDifference,
+} from '../src/core/checkpoint/state-difference.ts'
 import type { Qemu } from '../src/qemu/qemu-types.ts'
 import { startStandby } from './kit/standby.ts'
 import { boot, prepareGuestHost, startGuest } from './kit/guest.ts'

@@ -2,7 +2,11 @@
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
 import type { World } from '@mycelium/simulator'
-import type { ProtectionCore, ProtectionEffect, ProtectionInput } from '../src/core/protection.ts'
+import type {
+  ProtectionCore,
+  ProtectionEffect,
+  ProtectionInput,
+} from '../src/core/checkpoint/protection.ts'
 import { holdersIn, type VmRecord } from '../src/core/vm-record.ts'
 import type { Faults, Grantor, History, Judge, Node } from './protection-world.ts'
 

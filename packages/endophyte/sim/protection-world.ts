@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
 import type { World } from '@mycelium/simulator'
-import type { UnprotectedPolicy } from '../src/core/protection.ts'
+import type { UnprotectedPolicy } from '../src/core/checkpoint/protection.ts'
 import type { VmRecord } from '../src/core/vm-record.ts'
 
 /**

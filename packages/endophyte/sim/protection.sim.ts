@@ -10,7 +10,7 @@
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
 import { createWorld, type SimulationResult, type World } from '@mycelium/simulator'
-import { ProtectionCore, type UnprotectedPolicy } from '../src/core/protection.ts'
+import { ProtectionCore, type UnprotectedPolicy } from '../src/core/checkpoint/protection.ts'
 import { holdersIn, type VmRecord } from '../src/core/vm-record.ts'
 import { Active } from './protection-active.ts'
 import { type Faults, Grantor, Judge, Node } from './protection-world.ts'

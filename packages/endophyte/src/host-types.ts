@@ -24,11 +24,11 @@ import type {
   TrackerInfo,
   TrackerTierName,
 } from '@mycelium/ram'
-import type { UnprotectedPolicy } from './core/protection.ts'
+import type { UnprotectedPolicy } from './core/checkpoint/protection.ts'
 import type { DiskScrubResult } from './disk/disk-scrub.ts'
 import type { DiskSnapshots } from './disk/disk-snapshots.ts'
-import type { GuardedMachineInit } from './guarded-machine.ts'
-import type { Heirs } from './machine.ts'
+import type { GuardedMachineInit } from './machine/guarded-machine.ts'
+import type { Heirs } from './machine/machine.ts'
 import type { Balloon } from './qemu/balloon.ts'
 
 /** Leases whose grants a guard can enforce and release. */

@@ -3,17 +3,17 @@ import type { FencingEpoch, NodeId } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import type { Region } from '@mycelium/ram'
-import { ActiveVm } from './active.ts'
-import { StandbyVm, type TakenOver } from './standby.ts'
-import { holdsAll, type LastLease } from './core/disk-state.ts'
-import { bootRecords, isLasting } from './core/lease-request.ts'
-import type { QemuRole } from './core/qemu-command.ts'
+import { ActiveVm } from './active/active.ts'
+import { StandbyVm, type TakenOver } from './standby/standby.ts'
+import { holdsAll, type LastLease } from './core/disk/disk-state.ts'
+import { bootRecords, isLasting } from './core/lease/lease-request.ts'
+import type { QemuRole } from './core/qemu/qemu-command.ts'
 import { decodeVmRecord, encodeVmRecord } from './core/vm-record.ts'
-import type { FinalCheckpoint } from './checkpoint-loop.ts'
+import type { FinalCheckpoint } from './checkpoint/checkpoint-loop.ts'
 import type { DiskScrubResult } from './disk/disk-scrub.ts'
 import type { DiskSnapshots } from './disk/disk-snapshots.ts'
 import { GuestEndedError, NotInSyncError, NotMovedError } from './errors.ts'
-import { giveBack } from './give-back.ts'
+import { giveBack } from './lease/give-back.ts'
 import type {
   ActiveMemory,
   EndophyteEvents,
@@ -24,9 +24,9 @@ import type {
   StartOptions,
   VmConfig,
 } from './host-types.ts'
-import type { Machine } from './machine.ts'
-import type { Heirs } from './machine.ts'
-import { regain } from './regain.ts'
+import type { Machine } from './machine/machine.ts'
+import type { Heirs } from './machine/machine.ts'
+import { regain } from './standby/regain.ts'
 
 /** The host's dependencies without the machine, which a factory supplies. */
 export type VmHostDeps = Omit<EndophyteHostDeps, 'machine'>

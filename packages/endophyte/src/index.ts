@@ -12,8 +12,8 @@ import { createBoottimeClock, createPacer } from '@mycelium/ram'
 import { BootingVmHost } from './booting/booting-host.ts'
 import type { BootingConfig, BootingHost, BootingHostDeps } from './booting/types.ts'
 import { INTERVAL_MS_MAX, INTERVAL_MS_MIN, MAX_DELAY_RANGE } from './constants.ts'
-import { GuardedMachines } from './guarded-machines.ts'
-import { pacerInitOf } from './guest-pacing.ts'
+import { GuardedMachines } from './machine/guarded-machines.ts'
+import { pacerInitOf } from './checkpoint/guest-pacing.ts'
 import type { EndophyteHost, EndophyteHostDeps, VmConfig } from './host-types.ts'
 import { VmHost } from './host.ts'
 
@@ -25,9 +25,9 @@ export type {
   BootingHostDeps,
   DiskRequest,
 } from './booting/types.ts'
-export type { BootOrder } from './core/boot-turn.ts'
-export { KERNEL_ARGUMENTS_BYTES_MAX } from './core/qemu-command.ts'
-export { type DiskState, holdsAll, type LastLease } from './core/disk-state.ts'
+export type { BootOrder } from './core/booting/boot-turn.ts'
+export { KERNEL_ARGUMENTS_BYTES_MAX } from './core/qemu/qemu-command.ts'
+export { type DiskState, holdsAll, type LastLease } from './core/disk/disk-state.ts'
 export { type DiskCopyOptions, exportDisk, importDisk } from './disk/disk-export.ts'
 export { asideFolderOf, readDiskState, readDiskTime, setAsideIfAhead } from './disk/disk-files.ts'
 export type { DiskScrubResult } from './disk/disk-scrub.ts'
@@ -39,14 +39,14 @@ export {
 } from './disk/disk-snapshots.ts'
 export { receiveDisk, sendDisk } from './disk/disk-transfer.ts'
 export { writeDiskContent, writeImage } from './disk/write-image.ts'
-export { createDeadlineRegion, spawnGuarded } from './guard.ts'
+export { createDeadlineRegion, spawnGuarded } from './machine/guard.ts'
 export type {
   DeadlinePage,
   GuardedExit,
   GuardedInit,
   GuardedProcess,
   SocketPlace,
-} from './guard.ts'
+} from './machine/guard.ts'
 export type {
   BootDevices,
   DiskContent,
@@ -58,10 +58,10 @@ export type {
   NetworkCardInit,
   QemuAccelerator,
   QemuArchitecture,
-} from './core/qemu-command.ts'
-export type { GuardedMachineInit, GuestFiles } from './guarded-machine.ts'
-export type { QmpVersion } from './core/qmp-session.ts'
-export type { QemuVersion } from './core/qemu-probe.ts'
+} from './core/qemu/qemu-command.ts'
+export type { GuardedMachineInit, GuestFiles } from './machine/guarded-machine.ts'
+export type { QmpVersion } from './core/qemu/qmp-session.ts'
+export type { QemuVersion } from './core/qemu/qemu-probe.ts'
 export {
   describePlatform,
   type GuestPlatform,
@@ -71,12 +71,17 @@ export {
   whyUnfit,
   withGicVersions,
   withOwnCpu,
-} from './core/host-abilities.ts'
-export type { TrafficMilestone } from './core/first-traffic.ts'
-export { ENABLES_AVX } from './core/cpu-features.ts'
-export { type ArmGuest, type ArmTraits, gicVersionsFor, whyCannotLoad } from './core/arm-hosts.ts'
-export type { UnprotectedPolicy } from './core/protection.ts'
-export { hostsThatCanEnd } from './core/succession.ts'
+} from './core/probe/host-abilities.ts'
+export type { TrafficMilestone } from './core/network/first-traffic.ts'
+export { ENABLES_AVX } from './core/probe/cpu-features.ts'
+export {
+  type ArmGuest,
+  type ArmTraits,
+  gicVersionsFor,
+  whyCannotLoad,
+} from './core/probe/arm-hosts.ts'
+export type { UnprotectedPolicy } from './core/checkpoint/protection.ts'
+export { hostsThatCanEnd } from './core/lease/succession.ts'
 export {
   decodeVmRecord,
   encodeVmRecord,
@@ -85,7 +90,7 @@ export {
   type VmRecord,
   type VmState,
 } from './core/vm-record.ts'
-export { connectQmp, type QmpClient, type QmpClientDeps } from './qmp/client.ts'
+export { connectQmp, type QmpClient, type QmpClientDeps } from './qemu/qmp-client.ts'
 export type {
   QmpCommand,
   QmpCommandName,
@@ -98,7 +103,7 @@ export type {
   QmpPipelineCommand,
   QmpPipelineReturns,
   QmpRunState,
-} from './qmp/commands.ts'
+} from './qemu/qmp-commands.ts'
 export {
   createDirectSpawner,
   type QemuDescriptor,
@@ -113,14 +118,14 @@ export {
   type AcceleratorProbeInit,
   probeAccelerator,
   probeProcessor,
-} from './probe-accelerator.ts'
-export { type Firmware, UEFI_AREA_BYTES } from './core/firmware.ts'
+} from './probe/probe-accelerator.ts'
+export { type Firmware, UEFI_AREA_BYTES } from './core/qemu/firmware.ts'
 export { POWER_BUTTON_MS } from './constants.ts'
-export type { InputEvent } from './core/input-releases.ts'
-export { whyNoTpm } from './swtpm.ts'
-export { probeOffloads } from './card-library.ts'
+export type { InputEvent } from './core/qemu/input-releases.ts'
+export { whyNoTpm } from './machine/swtpm.ts'
+export { probeOffloads } from './machine/card-library.ts'
 export { probeQemu, type QemuProbe, type QemuProbeInit } from './qemu/probe.ts'
-export { probeTiers, type TierProbe, type TierProbeInit } from './probe-tiers.ts'
+export { probeTiers, type TierProbe, type TierProbeInit } from './probe/probe-tiers.ts'
 export {
   DiskError,
   GuardMissingError,
@@ -146,7 +151,7 @@ export {
   VmLeaseLostError,
 } from './errors.ts'
 export type { Balloon, BalloonReading } from './qemu/balloon.ts'
-export type { Heirs, Heirs as ReleaseRecipients } from './machine.ts'
+export type { Heirs, Heirs as ReleaseRecipients } from './machine/machine.ts'
 export type {
   ActiveMemory,
   EndophyteEvents,

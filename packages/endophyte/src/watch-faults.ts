@@ -1,7 +1,7 @@
 import type { Clock } from '@mycelium/interface'
 import { DiskError, GuestEndedError } from './errors.ts'
 import type { EndophyteEvents, MachineFault } from './host-types.ts'
-import type { Machine } from './machine.ts'
+import type { Machine } from './machine/machine.ts'
 import { sleep } from './sleep.ts'
 
 const CHECK_MS = 1_000

@@ -13,8 +13,8 @@ import { createNbdServer } from '@mycelium/nbd'
 import { shortOrLong } from '@mycelium/test-support/long-form'
 import { openFileVolume } from '@mycelium/volume'
 import { expect, test, vi } from 'vitest'
-import { HUNG_SAMPLES } from '../src/core/hang-detector.ts'
-import { emulatedPlatform } from '../src/core/host-abilities.ts'
+import { HUNG_SAMPLES } from '../src/core/qemu/hang-detector.ts'
+import { emulatedPlatform } from '../src/core/probe/host-abilities.ts'
 import {
   type AttachedDisk,
   type BootingHostDeps,

@@ -11,29 +11,49 @@ const SEEDS = shortOrLong(5, 200)
 const BUGS = [
   [
     'a slow checkpoint lowers no limit',
-    'core/checkpoint-budget',
+    'core/checkpoint/checkpoint-budget',
     'isBlamed ? shown : rate',
     'rate',
   ],
-  ['a quick one raises none', 'core/checkpoint-budget', 'Math.max(rate, shown)', 'rate'],
-  ['a rate is never forgotten', 'core/checkpoint-budget', 'LIFE_MS = 1_000', 'LIFE_MS = 1e9'],
-  ['a slow disk limits the pages', 'core/checkpoint-budget', 'lagMs - diskMs', 'lagMs'],
+  ['a quick one raises none', 'core/checkpoint/checkpoint-budget', 'Math.max(rate, shown)', 'rate'],
+  [
+    'a rate is never forgotten',
+    'core/checkpoint/checkpoint-budget',
+    'LIFE_MS = 1_000',
+    'LIFE_MS = 1e9',
+  ],
+  ['a slow disk limits the pages', 'core/checkpoint/checkpoint-budget', 'lagMs - diskMs', 'lagMs'],
   [
     'queued disk requests come on top',
-    'core/open-checkpoint',
+    'core/checkpoint/open-checkpoint',
     '- this.#load[kind] - this.#kept[kind]',
     '- this.#load[kind]',
   ],
-  ['input waits no sooner than the vCPUs', 'core/open-checkpoint', 'LEVEL = 0.75', 'LEVEL = 1.5'],
+  [
+    'input waits no sooner than the vCPUs',
+    'core/checkpoint/open-checkpoint',
+    'LEVEL = 0.75',
+    'LEVEL = 1.5',
+  ],
   [
     'a guest without clients is paused',
-    'guest-budget',
+    'checkpoint/guest-budget',
     'limitsPages: hasClients &&',
     'limitsPages:',
   ],
-  ['the vCPUs never wait', 'guest-budget', 'limitsPages: hasClients', 'limitsPages: false'],
-  ['frames never wait', 'core/frame-queue', 'this.isEmpty && roomBytes > 0', 'true'],
-  ['a request waits behind an upload', 'core/frame-queue', 'queue === undefined &&', 'false &&'],
+  [
+    'the vCPUs never wait',
+    'checkpoint/guest-budget',
+    'limitsPages: hasClients',
+    'limitsPages: false',
+  ],
+  ['frames never wait', 'core/network/frame-queue', 'this.isEmpty && roomBytes > 0', 'true'],
+  [
+    'a request waits behind an upload',
+    'core/network/frame-queue',
+    'queue === undefined &&',
+    'false &&',
+  ],
 ] as const
 
 test(`output waits at most its target under any load, over ${SEEDS} seeds`, async () => {

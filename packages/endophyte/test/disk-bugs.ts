@@ -22,7 +22,7 @@ export const inFile = (file: string, rows: readonly Row[]): DiskBug[] =>
   })
 
 export const DISK_BUGS: readonly DiskBug[] = [
-  ...inFile('core/write-back.ts', [
+  ...inFile('core/disk/write-back.ts', [
     [
       'a direct write has no mark',
       "steps.push({ type: 'append', entry: { type: 'mark', ranges } })",
@@ -135,7 +135,7 @@ export const DISK_BUGS: readonly DiskBug[] = [
       1,
     ],
   ]),
-  ...inFile('core/guest-flushes.ts', [
+  ...inFile('core/disk/guest-flushes.ts', [
     [
       "every flush in a pause is taken for QEMU's",
       'if (count > (isComplete ? expected : 0)) this.found()',

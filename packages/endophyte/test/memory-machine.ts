@@ -5,10 +5,10 @@ import type { HeldLease } from '@mycelium/lease'
 import { createRegion, PAGE_BYTES, type Region } from '@mycelium/ram'
 import { QemuClosedError, QemuPausedError } from '../src/errors.ts'
 import type { Heirs } from '../src/index.ts'
-import type { DiskInit } from '../src/core/qemu-command.ts'
+import type { DiskInit } from '../src/core/qemu/qemu-command.ts'
 import { DiskFolder } from '../src/disk/disk-folder.ts'
 import { GuestDisk } from '../src/disk/guest-disk.ts'
-import type { Machine, MachineEvents, StoppedState } from '../src/machine.ts'
+import type { Machine, MachineEvents, StoppedState } from '../src/machine/machine.ts'
 import { frameOf, numbersIn } from './number-frames.ts'
 
 export const PAGES = 64

@@ -2,7 +2,7 @@
 import { runSeeds } from '@mycelium/simulator'
 import { describe, expect, test } from 'vitest'
 import * as protection from '../sim/protection.sim.ts'
-import type * as core from '../src/core/protection.ts'
+import type * as core from '../src/core/checkpoint/protection.ts'
 import { type Changes, importPatched } from './patched-module.ts'
 
 const SEEDS = 200
@@ -96,7 +96,7 @@ const BUGS: Readonly<Record<string, Changes>> = {
   ],
 }
 
-const source = new URL('../src/core/protection.ts', import.meta.url)
+const source = new URL('../src/core/checkpoint/protection.ts', import.meta.url)
 
 describe('the simulation detects the injected bug', () => {
   for (const [name, changes] of Object.entries(BUGS)) {

@@ -6,16 +6,16 @@ import { STANDBYS_MAX } from '@mycelium/ram'
 import { DISK_BYTES_MAX } from '@mycelium/storage/core'
 import { expect, it } from 'vitest'
 import { INTERVAL_MS_MAX, INTERVAL_MS_MIN, RELEASE_MS_MAX } from '../src/constants.ts'
-import { HELD_BYTES_MAX } from '../src/core/output-gate.ts'
+import { HELD_BYTES_MAX } from '../src/core/checkpoint/output-gate.ts'
 import {
   MEMORY_BYTES_MAX,
   MEMORY_BYTES_MIN,
   MEMORY_BYTES_STEP,
   VCPUS_MAX,
-} from '../src/core/qemu-command.ts'
-import { STATE_BYTES_MAX } from '../src/core/state-difference.ts'
+} from '../src/core/qemu/qemu-command.ts'
+import { STATE_BYTES_MAX } from '../src/core/checkpoint/state-difference.ts'
 import { IN_SYNC_MAX } from '../src/core/vm-record.ts'
-import { BACKLOG_MS, WRITE_BACK_LIMITS } from '../src/core/write-back.ts'
+import { BACKLOG_MS, WRITE_BACK_LIMITS } from '../src/core/disk/write-back.ts'
 import { EPOCH_BYTES_MAX } from '../src/disk/served-disk.ts'
 import { createEndophyteHost, type EndophyteHostDeps } from '../src/index.ts'
 

@@ -6,7 +6,7 @@ const FORGOTTEN = /boot has forgotten/
 const ENDLESS = /never ends/
 
 export const RESYNC_BUGS: readonly DiskBug[] = [
-  ...inFile('core/resync.ts', [
+  ...inFile('core/disk/resync.ts', [
     [
       'a boot offers no marks',
       'for (const region of marks) history',

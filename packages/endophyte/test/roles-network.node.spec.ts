@@ -2,7 +2,7 @@
 import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { BUSY_PAUSES } from '../src/constants.ts'
-import { TRANSFER_BYTES_MIN } from '../src/core/transfer-detector.ts'
+import { TRANSFER_BYTES_MIN } from '../src/core/checkpoint/transfer-detector.ts'
 import { frameOf } from './number-frames.ts'
 import { makeNetwork } from './role-network.ts'
 

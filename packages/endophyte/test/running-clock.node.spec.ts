@@ -3,9 +3,9 @@ import { setTimeout } from 'node:timers/promises'
 import { prepareFirmware } from '@mycelium/images'
 import { NOT_X86 } from '@mycelium/test-support/counting-system'
 import { expect, test } from 'vitest'
-import { createGuardedMachine } from '../src/guarded-machine.ts'
+import { createGuardedMachine } from '../src/machine/guarded-machine.ts'
 import { probeQemu } from '../src/index.ts'
-import type { Machine } from '../src/machine.ts'
+import type { Machine } from '../src/machine/machine.ts'
 
 const PAUSE_MS = 300
 /** The origin of the clock is replicated with an error of up to 10 ms. */

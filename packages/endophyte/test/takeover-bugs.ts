@@ -44,13 +44,13 @@ export const BUGS_OF_THE_MODEL: readonly KnownBug[] = [
   inSource(
     'one of two acknowledgements is enough',
     { breaks: DIVERGES, seed: 20 },
-    core('protection', `candidates.every(`, `candidates.some(`),
+    core('checkpoint/protection', `candidates.every(`, `candidates.some(`),
   ),
   inSource(
     'a standby is left out before that is committed',
     { breaks: DIVERGES, seed: 32 },
     core(
-      'protection',
+      'checkpoint/protection',
       `...this.#committed.inSync, ...(this.#pending?.inSync ?? [])`,
       `...(this.#pending ?? this.#committed).inSync`,
     ),
@@ -58,22 +58,22 @@ export const BUGS_OF_THE_MODEL: readonly KnownBug[] = [
   inSource(
     'a standby is named that lacks released output',
     { breaks: DIVERGES, seed: 309 },
-    core('protection', `this.#heldFrom = epoch + 1`, `this.#heldFrom = epoch`),
+    core('checkpoint/protection', `this.#heldFrom = epoch + 1`, `this.#heldFrom = epoch`),
   ),
   inSource(
     'a standby that is about to be named replaces time',
     { breaks: OFF, seed: 462 },
-    core('protection', `!this.#mayNameNobody && `, `this.#mayTakeOver().length > 0 && `),
+    core('checkpoint/protection', `!this.#mayNameNobody && `, `this.#mayTakeOver().length > 0 && `),
   ),
   inSource(
     'an unprotected guest speaks late',
     { breaks: OFF, seed: 85 },
-    core('protection', `return this.#suspend(isLate)`, `return []`),
+    core('checkpoint/protection', `return this.#suspend(isLate)`, `return []`),
   ),
   inSource(
     'output does not wait for the own flush',
     { breaks: DIVERGES, seed: 19 },
-    core('output-commit', `= effect.epoch\n`, `= effect.epoch\n return [effect]\n`),
+    core('checkpoint/output-commit', `= effect.epoch\n`, `= effect.epoch\n return [effect]\n`),
   ),
   inSource(
     'a seizure does not compare the version',
@@ -86,13 +86,13 @@ export const BUGS_OF_THE_MODEL: readonly KnownBug[] = [
   inSource(
     'the winner goes on acknowledging',
     { breaks: DIVERGES, seed: 32 },
-    core('standby', `if (!isLoading) this.#effects.push({ type: 'end-replication' })`, ``),
+    core('standby/standby', `if (!isLoading) this.#effects.push({ type: 'end-replication' })`, ``),
   ),
   inSource(
     'the winner speaks before its update',
     { breaks: ALIVE, seed: 20 },
     core(
-      'protection',
+      'checkpoint/protection',
       `const candidates = this.#mayTakeOver()`,
       `const candidates = this.#committed.formerEpoch ? [] : this.#mayTakeOver()`,
     ),
@@ -100,20 +100,20 @@ export const BUGS_OF_THE_MODEL: readonly KnownBug[] = [
   inSource(
     'a best-effort active host is seized',
     { breaks: DIVERGES, seed: 218 },
-    core('lease-request', ` && outputCommit !== 'best-effort'`, ``),
+    core('lease/lease-request', ` && outputCommit !== 'best-effort'`, ``),
   ),
   inSource(
     'a released active host is seized',
     { breaks: DIVERGES, seed: 398 },
     // Both the grantor and the standby prevent this.
     { file: 'lease/src/core/table-lease.ts', right: ` && termsOf(token).lasts`, wrong: `` },
-    core('standby', ` && !this.#isLeaseRequired`, ``),
+    core('standby/standby', ` && !this.#isLeaseRequired`, ``),
   ),
   inSource(
     'a new channel is used at once',
     { breaks: DIVERGES, seed: 233 },
     core(
-      'protection',
+      'checkpoint/protection',
       `this.#opened = [...this.#opened, input.channel]`,
       `return [{ type: 'confirmed', channels: [input.channel] }]`,
     ),
@@ -122,7 +122,7 @@ export const BUGS_OF_THE_MODEL: readonly KnownBug[] = [
     'an update that left earlier confirms a channel',
     { breaks: DIVERGES, seed: 2118 },
     core(
-      'protection',
+      'checkpoint/protection',
       `this.#committed = this.#pending`,
       `this.#committed = this.#pending; this.#confirming.push(...this.#opened.splice(0))`,
     ),
@@ -130,22 +130,22 @@ export const BUGS_OF_THE_MODEL: readonly KnownBug[] = [
   inSource(
     'the guard kills at the deadline',
     { breaks: ALIVE, seed: 5 },
-    core('lease-request', `lease.lasts === true ? undefined : `, ``),
+    core('lease/lease-request', `lease.lasts === true ? undefined : `, ``),
   ),
   inSource(
     'a deposed host ends at once',
     { breaks: ALIVE, seed: 11 },
-    core('active', `mayReturn ? { type: 'save' } : undefined`, `undefined`),
+    core('active/active', `mayReturn ? { type: 'save' } : undefined`, `undefined`),
   ),
   inSource(
     'a host returns after its successor has updated',
     { breaks: DIVERGES, seed: 32 },
-    core('succession', `held === epoch`, `held <= epoch`),
+    core('lease/succession', `held === epoch`, `held <= epoch`),
   ),
   inSource(
     'a write-off asks nobody',
     { breaks: OFF, seed: 129 },
-    core('succession', `inSync.length === 0`, `inSync.length >= 0`),
+    core('lease/succession', `inSync.length === 0`, `inSync.length >= 0`),
   ),
 ]
 
@@ -154,18 +154,18 @@ export const BUGS_BEYOND_THE_MODEL: readonly KnownBug[] = [
   inSource(
     'a standby replaces time while its removal is under way',
     { breaks: OFF, seed: 462 },
-    core('protection', `this.#mayNameNobody ||= record.inSync.length === 0`, ``),
+    core('checkpoint/protection', `this.#mayNameNobody ||= record.inSync.length === 0`, ``),
   ),
   inSource(
     'a record that waits for a standby forgets a move',
     { breaks: ALIVE, seed: 969 },
-    core('protection', `isWaiting: true, ...departure,`, `isWaiting: true,`),
+    core('checkpoint/protection', `isWaiting: true, ...departure,`, `isWaiting: true,`),
   ),
   inSource(
     'output passes until a kept standby has connected',
     { breaks: DIVERGES, seed: 1232 },
     core(
-      'protection',
+      'checkpoint/protection',
       `this.#hasBegun = true\n`,
       `this.#hasBegun = true\n if (this.#holders.length > 0) return [{ type: 'open' }]\n`,
     ),
@@ -173,22 +173,22 @@ export const BUGS_BEYOND_THE_MODEL: readonly KnownBug[] = [
   inSource(
     'a move overtakes a shutdown',
     { breaks: HANGS, seed: 141 },
-    core('active', `(this.#state !== 'running') {`, `(this.isOver) {`),
+    core('active/active', `(this.#state !== 'running') {`, `(this.isOver) {`),
   ),
   inSource(
     'the target of a move does not wait for a source that stays',
     { breaks: GAP, seed: 4 },
-    core('standby', `? withStayingSource(record) :`, `? record :`),
+    core('standby/standby', `? withStayingSource(record) :`, `? record :`),
   ),
   inSource(
     'the target of a move loads early, although the source stays',
     { breaks: GAP, seed: 62 },
-    core('succession', ` && departure.isStaying !== true`, ``),
+    core('lease/succession', ` && departure.isStaying !== true`, ``),
   ),
   inSource(
     'a source that stays waits for a target that has failed',
     { breaks: HANGS, seed: 804 },
-    core('standby', `this.#loseContact('it has yet to connect after the move')`, ``),
+    core('standby/standby', `this.#loseContact('it has yet to connect after the move')`, ``),
   ),
   inDaemon('a VM with a disk is stopped without a write', { breaks: OFF, seed: 78 }),
   inDaemon('an order to boot is never withdrawn', { breaks: HANGS, seed: 1048 }),

@@ -7,7 +7,7 @@ import { PEER_DECLARATIONS } from './peer-declarations.ts'
 /** These implement transports, channels and the declarations, or use the protocols of libp2p. */
 const MACHINERY = /^(component|fabric|identity|interface|simulator)\/|^rhizomorph\/src\/[^/]+$/
 /** These serve the members of a program's own store, and run in no node. */
-const OUTSIDE_NODES = /^(spores\/src\/store\/|ram\/src\/replicated\/|storage\/src\/volume-repairs)/
+const OUTSIDE_NODES = /^(spores\/src\/store\/|ram\/src\/replicated\/|storage\/src\/open-storage\/)/
 const SOURCES = [...readSources()]
   .filter(([file]) => !MACHINERY.test(file) && !OUTSIDE_NODES.test(file))
   .map(([file, code]) => ({ file, code: withoutComments(code) }))
@@ -15,12 +15,12 @@ const SOURCES = [...readSources()]
 /** The files that accept channels by themselves, each with the declaration that covers it. */
 const ACCEPTORS: Readonly<Record<string, string | undefined>> = {
   'cni/src/tunnel.ts': 'pods/1',
-  'endophyte/src/standby-checks.ts': 'vm/',
-  'endophyte/src/standby.ts': 'vm/',
+  'endophyte/src/standby/standby-checks.ts': 'vm/',
+  'endophyte/src/standby/standby.ts': 'vm/',
   'endpoints/src/instance-server.ts': 'endpoint/',
   'gateway/src/gateway.ts': 'vm/',
-  'storage/src/channel-path.ts': 'storage/',
-  'storage/src/component/guarded-channels.ts': 'storage/',
+  'storage/src/embedded/channel-path.ts': 'storage/',
+  'storage/src/component/engines/guarded-channels.ts': 'storage/',
   'tasks/src/component/task-manager.ts': 'tasks/',
   'vms/src/host-process/lease-release.ts': 'vm/',
   'vms/src/host-process/copy-turns.ts': 'vm/',

@@ -16,11 +16,11 @@ function mistake(name: string, file: string, right: string, wrong: string, first
 }
 
 export const MISTAKES: readonly Mistake[] = [
-  mistake('1: a write is answered when sent', 'owner', 'this.#applied >= sequence', 'true'),
-  mistake('1: writes pass a comparison', 'equalize', 'state.held.add(range)', ''),
+  mistake('1: a write is answered when sent', 'owner/owner', 'this.#applied >= sequence', 'true'),
+  mistake('1: writes pass a comparison', 'owner/equalize', 'state.held.add(range)', ''),
   mistake(
     '1: marks go while a copy is away',
-    'unmark',
+    'owner/unmark',
     'sessions.length < state.peers.size',
     'false',
     14,
@@ -35,21 +35,26 @@ export const MISTAKES: readonly Mistake[] = [
   ),
   mistake(
     '3: a delegation leaves a copy out',
-    'delegation',
+    'owner/delegation',
     'isSteady ?',
     "state.sessions('current').length > 0 ?",
     56,
   ),
   mistake(
     '3: what a deputy sent counts as done',
-    'delegation',
+    'owner/delegation',
     'before + copy.applied',
     'state.log.last',
   ),
-  mistake('5: what a deputy wrote counts as flushed', 'delegation', 'copy.durable', 'copy.applied'),
+  mistake(
+    '5: what a deputy wrote counts as flushed',
+    'owner/delegation',
+    'copy.durable',
+    'copy.applied',
+  ),
   mistake(
     '7: the log of a deputy is dropped',
-    'delegation',
+    'owner/delegation',
     'state.log.add(change)',
     'state.log.forgetUpTo(state.log.add(change))',
   ),
@@ -57,11 +62,11 @@ export const MISTAKES: readonly Mistake[] = [
   mistake('2: the promise is not durable', 'copy', 'epoch === promised', 'true'),
   mistake(
     '3: answered before the record is',
-    'owner-state',
+    'owner/owner-state',
     'copyOn(this.record, node)',
     'copyOn(this.proposed ?? this.record, node)',
   ),
-  mistake('4: a failover compares nothing', 'failover', 'sources.length > 1', 'false'),
+  mistake('4: a failover compares nothing', 'owner/failover', 'sources.length > 1', 'false'),
   mistake('5: a flush is ignored', 'copy', "yield* this.#ask({ type: 'flush' })", 'DONE'),
   mistake(
     '5: a failed flush is tried again',
@@ -69,16 +74,16 @@ export const MISTAKES: readonly Mistake[] = [
     "if (result.type === 'done') return result",
     "return result.type === 'done' ? result : yield* this.#flush(job)",
   ),
-  mistake('6: a reboot goes unnoticed', 'failover', '?.boot === boot', ''),
+  mistake('6: a reboot goes unnoticed', 'owner/failover', '?.boot === boot', ''),
   mistake(
     '7: nothing is sent again after a reboot',
-    'replica-lifecycle',
+    'owner/replica-lifecycle',
     'session.boot !== peer.boot',
     'false',
   ),
   mistake(
     '7: answered writes are forgotten',
-    'owner',
+    'owner/owner',
     'forgetUpTo(this.#durable)',
     'forgetUpTo(this.#applied)',
     10,
@@ -91,19 +96,19 @@ export const MISTAKES: readonly Mistake[] = [
   ),
   mistake(
     '9: the last copy is given up',
-    'next-record',
+    'owner/next-record',
     'survivors.length < record.copiesMin',
     'false',
   ),
   mistake(
     '10: a joining copy takes a snapshot',
-    'snapshot',
+    'owner/snapshot',
     "takers = state.sessions('current')",
     "takers = state.sessions('joining', 'current')",
   ),
   mistake(
     '10: a snapshot is sent again after later writes',
-    'snapshot',
+    'owner/snapshot',
     'const nodes = takers',
     `for (const { node } of takers.filter((one) => one.isEnded)) {
       const next = () => state.sessions('current').find((one) => one.node === node)

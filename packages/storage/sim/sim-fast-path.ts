@@ -2,7 +2,7 @@
  * A model of native/src/storage/delegation.cc. Its lanes are not ordered with the owner's
  * connections.
  */
-import type { Account } from '../src/core/delegation.ts'
+import type { Account } from '../src/core/owner/delegation.ts'
 import { type Change, type Query, regionsOf, type Reply } from '../src/core/messages.ts'
 import { type DeputyOrder, SIZES } from './sim-machine.ts'
 

@@ -1,8 +1,8 @@
 /** The real core of an owner, with its connections and lease. It is never told of a successor. */
 import type { NodeId } from '@mycelium/interface'
 import { Alarm } from '../src/alarm.ts'
-import type { Delegation, Outcome, OwnerEffect } from '../src/core/owner-state.ts'
-import { type Operation, Owner, type OwnerInput } from '../src/core/owner.ts'
+import type { Delegation, Outcome, OwnerEffect } from '../src/core/owner/owner-state.ts'
+import { type Operation, Owner, type OwnerInput } from '../src/core/owner/owner.ts'
 import type { Request } from '../src/core/messages.ts'
 import type { VolumeRecord } from '../src/core/record.ts'
 import { SimFastPath, type SimLane } from './sim-fast-path.ts'

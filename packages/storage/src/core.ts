@@ -10,9 +10,9 @@ export {
   lackingAt,
   originOf,
   REGION_BYTES,
-} from './core/disk-history.ts'
-export type { DiskEnd, DiskOrigin } from './core/disk-history.ts'
-export { DiskMap } from './core/disk-map.ts'
-export type { Refusal } from './core/disk-map.ts'
-export type { DiskWrite } from './core/disk-write.ts'
+} from './core/disk-history/disk-history.ts'
+export type { DiskEnd, DiskOrigin } from './core/disk-history/disk-history.ts'
+export { DiskMap } from './core/disk-history/disk-map.ts'
+export type { Refusal } from './core/disk-history/disk-map.ts'
+export type { DiskWrite } from './core/disk-history/disk-write.ts'
 export { generationOfEpoch } from './core/generation.ts'

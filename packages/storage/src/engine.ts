@@ -7,13 +7,13 @@
 export { blockKeyOf } from './cipher.ts'
 export { BLOCK_BYTES } from './constants.ts'
 export type { Extent } from './core/messages.ts'
-export type { Outcome } from './core/owner-state.ts'
-export type { Operation } from './core/owner.ts'
+export type { Outcome } from './core/owner/owner-state.ts'
+export type { Operation } from './core/owner/owner.ts'
 export { encodeRecord } from './core/record.ts'
-export { newRecordOf, refuseExisting } from './create-and-remove.ts'
-export { attachByNbd, nbdAddressOf, socketNameOf } from './nbd-attachment.ts'
-export { FLAGS, NbdLine, type NbdRequest } from './nbd-line.ts'
-export { OwnedVolume, type OwnedVolumeInit, type VolumeDriver } from './replicated-volume.ts'
+export { newRecordOf, refuseExisting } from './leases/create-and-remove.ts'
+export { attachByNbd, nbdAddressOf, socketNameOf } from './nbd/nbd-attachment.ts'
+export { FLAGS, NbdLine, type NbdRequest } from './nbd/nbd-line.ts'
+export { OwnedVolume, type OwnedVolumeInit, type VolumeDriver } from './owner/replicated-volume.ts'
 export { checkSnapshotId } from './snapshots/engine-snapshots.ts'
 export {
   acquireUnchanged,
@@ -22,4 +22,4 @@ export {
   leaseNameOf,
   readAsHolder,
   recordIn,
-} from './volume-leases.ts'
+} from './leases/volume-leases.ts'

@@ -20,8 +20,8 @@ import {
   VOLUME_BYTES_MAX,
   ZEROES_BYTES,
 } from './constants.ts'
-import { REGION_BYTES } from './core/disk-history.ts'
-import { DiskMap } from './core/disk-map.ts'
+import { REGION_BYTES } from './core/disk-history/disk-history.ts'
+import { DiskMap } from './core/disk-history/disk-map.ts'
 import type { Extent, Reply, Request, SnapshotRequest } from './core/messages.ts'
 import { StorageFormatError } from './errors.ts'
 

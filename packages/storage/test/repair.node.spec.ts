@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { expect, test } from 'vitest'
-import { REGION_BYTES } from '../src/core/disk-history.ts'
+import { REGION_BYTES } from '../src/core/disk-history/disk-history.ts'
 import { A, B, C, holds, ID, MIB, Network } from './storage-kit.ts'
 
 test('reads that hit the same corruption share one repair', async () => {

@@ -3,8 +3,8 @@
  * `HostSurvey` and `HostRepair` of @mycelium/vms.
  */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
-import type { KnownLease } from '../../src/core/lease-request.ts'
-import { hostsThatCanEnd } from '../../src/core/succession.ts'
+import type { KnownLease } from '../../src/core/lease/lease-request.ts'
+import { hostsThatCanEnd } from '../../src/core/lease/succession.ts'
 import type { VmRecord } from '../../src/core/vm-record.ts'
 import { LeaseClient } from './lease-client.ts'
 import type { Holding, Machine } from './machine.ts'

@@ -1,6 +1,6 @@
 /** One host's copy of the guest's disk. Only what is flushed survives its process. */
 import type { Clock, MonotonicMs } from '@mycelium/interface'
-import type { DiskState } from '../../src/core/disk-state.ts'
+import type { DiskState } from '../../src/core/disk/disk-state.ts'
 import { type Guest, type History, NEW_GUEST } from './judge.ts'
 import { after } from './events.ts'
 import type { Scenario } from './scenario.ts'

@@ -7,7 +7,7 @@ import {
   type LeaseTableInput,
 } from '@mycelium/lease/core'
 import type { World } from '@mycelium/simulator'
-import { decodeLease, type KnownLease } from '../../src/core/lease-request.ts'
+import { decodeLease, type KnownLease } from '../../src/core/lease/lease-request.ts'
 import { after, note } from './events.ts'
 import type { Judge } from './judge.ts'
 import type { Setup } from './setup.ts'

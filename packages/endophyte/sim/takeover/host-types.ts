@@ -1,6 +1,6 @@
 /** What the roles may use of their host process, and what that may use of its machine. */
 import type { CheckpointName, Clock, MonotonicMs, NodeId } from '@mycelium/interface'
-import type { StandbyConfig } from '../../src/core/standby-steps.ts'
+import type { StandbyConfig } from '../../src/core/standby/standby-steps.ts'
 import type { VmRecord } from '../../src/core/vm-record.ts'
 import type { Disk } from './disk.ts'
 import type { Guest } from './judge.ts'

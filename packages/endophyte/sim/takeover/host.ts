@@ -1,9 +1,9 @@
 /** The VM's host process on one machine. It holds the roles, and the real {@link RegainCore}. */
 import type { CheckpointName, Clock, FencingEpoch, MonotonicMs, NodeId } from '@mycelium/interface'
-import { holdsAll, type LastLease } from '../../src/core/disk-state.ts'
-import { bootRecords, isLasting, type KnownLease } from '../../src/core/lease-request.ts'
-import { RegainCore, type RegainEffect } from '../../src/core/regain.ts'
-import type { StandbyConfig } from '../../src/core/standby-steps.ts'
+import { holdsAll, type LastLease } from '../../src/core/disk/disk-state.ts'
+import { bootRecords, isLasting, type KnownLease } from '../../src/core/lease/lease-request.ts'
+import { RegainCore, type RegainEffect } from '../../src/core/standby/regain.ts'
+import type { StandbyConfig } from '../../src/core/standby/standby-steps.ts'
 import { decodeVmRecord, type VmRecord } from '../../src/core/vm-record.ts'
 import { Active } from './active.ts'
 import type { Host, HostMachine } from './host-types.ts'

@@ -12,7 +12,7 @@ import {
   type LeaseTerms,
   tokenWith,
 } from '@mycelium/lease/core'
-import { decodeLease, type KnownLease } from '../../src/core/lease-request.ts'
+import { decodeLease, type KnownLease } from '../../src/core/lease/lease-request.ts'
 import { encodeVmRecord, type VmRecord } from '../../src/core/vm-record.ts'
 import { QUORUM } from './network.ts'
 import { after } from './events.ts'

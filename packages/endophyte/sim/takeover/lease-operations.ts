@@ -6,7 +6,7 @@ import type {
   LeaseClaim,
   LeaseOperation,
   LeaseResult,
-} from '../../src/core/lease-request.ts'
+} from '../../src/core/lease/lease-request.ts'
 import { decodeVmRecord, type VmRecord } from '../../src/core/vm-record.ts'
 import { after } from './events.ts'
 import type { Host } from './host-types.ts'

@@ -4,9 +4,9 @@ import {
   OutputCommitCore,
   type OutputEffect,
   type OutputInput,
-} from '../../src/core/output-commit.ts'
+} from '../../src/core/checkpoint/output-commit.ts'
 import { encodeVmRecord, type VmRecord } from '../../src/core/vm-record.ts'
-import { LeaseTimer } from '../../src/lease-timer.ts'
+import { LeaseTimer } from '../../src/lease/lease-timer.ts'
 import type { Flusher } from './disk.ts'
 import { after, note } from './events.ts'
 import type { Guest, History } from './judge.ts'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
 import { createWorld, type SimulationResult, type World } from '@mycelium/simulator'
-import { holdsAll } from '../../src/core/disk-state.ts'
+import { holdsAll } from '../../src/core/disk/disk-state.ts'
 import { holdersIn } from '../../src/core/vm-record.ts'
 import { Authority } from './authority.ts'
 import { note } from './events.ts'

@@ -1,7 +1,7 @@
 /** The VM and the network that one seed of the takeover simulation tests. */
 import type { NodeId } from '@mycelium/interface'
 import type { World } from '@mycelium/simulator'
-import type { UnprotectedPolicy } from '../../src/core/protection.ts'
+import type { UnprotectedPolicy } from '../../src/core/checkpoint/protection.ts'
 import { pick } from './events.ts'
 
 export const VM = 'vm'

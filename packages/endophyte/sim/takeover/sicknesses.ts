@@ -1,6 +1,6 @@
 /** Hung disks and stalled processes, each with what it may cost. The times are the real ones. */
 import assert from 'node:assert/strict'
-import { PROBATION_MS } from '../../src/core/stalls.ts'
+import { PROBATION_MS } from '../../src/core/active/stalls.ts'
 import { after } from './events.ts'
 import type { Machine } from './machine.ts'
 import { isProtected } from './run.ts'

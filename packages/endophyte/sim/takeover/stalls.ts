@@ -1,7 +1,7 @@
 /** The simulated checks of standbys around the real {@link StallWatch}. */
 import type { NodeId } from '@mycelium/interface'
-import type { StallEffect } from '../../src/core/stalls.ts'
-import { StallWatch } from '../../src/stall-watch.ts'
+import type { StallEffect } from '../../src/core/active/stalls.ts'
+import { StallWatch } from '../../src/active/stall-watch.ts'
 import type { Flusher } from './disk.ts'
 import { after, note } from './events.ts'
 import type { Host } from './host-types.ts'

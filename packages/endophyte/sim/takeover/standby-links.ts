@@ -1,7 +1,11 @@
 /** The simulated channels and memory replication around the real {@link LinksCore}. */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
-import { LinksCore, type LinksEffect, type LinksInput } from '../../src/core/standby-links.ts'
-import type { StallWatch } from '../../src/stall-watch.ts'
+import {
+  LinksCore,
+  type LinksEffect,
+  type LinksInput,
+} from '../../src/core/active/standby-links.ts'
+import type { StallWatch } from '../../src/active/stall-watch.ts'
 import { after, note } from './events.ts'
 import type { Host } from './host-types.ts'
 import type { History } from './judge.ts'

@@ -1,8 +1,12 @@
 /** The simulated memory, disk, channel and failure detector around the real {@link StandbyCore}. */
 import type { CheckpointName, FencingEpoch, MonotonicMs } from '@mycelium/interface'
-import type { KnownLease } from '../../src/core/lease-request.ts'
-import type { PromoteEffect, StandbyEffect, StandbyInput } from '../../src/core/standby-steps.ts'
-import { StandbyCore } from '../../src/core/standby.ts'
+import type { KnownLease } from '../../src/core/lease/lease-request.ts'
+import type {
+  PromoteEffect,
+  StandbyEffect,
+  StandbyInput,
+} from '../../src/core/standby/standby-steps.ts'
+import { StandbyCore } from '../../src/core/standby/standby.ts'
 import { decodeVmRecord } from '../../src/core/vm-record.ts'
 import { after, note } from './events.ts'
 import type { Host } from './host-types.ts'

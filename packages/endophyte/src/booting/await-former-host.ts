@@ -1,5 +1,5 @@
 import type { LeaseView, MonotonicMs } from '@mycelium/interface'
-import { TRANSIENT_REFUSALS } from '../core/lease-request.ts'
+import { TRANSIENT_REFUSALS } from '../core/lease/lease-request.ts'
 import { sleep } from '../sleep.ts'
 import type { FormerHost } from './former-host.ts'
 import type { BootingHostDeps } from './types.ts'

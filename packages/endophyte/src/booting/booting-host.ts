@@ -6,7 +6,7 @@ import { TypedTarget } from '@mycelium/interface/events'
 import { unlessAborted } from '@mycelium/interface/system'
 import type { HeldLease } from '@mycelium/lease'
 import { POWER_BUTTON_MS, UPDATE_RETRY_MS } from '../constants.ts'
-import { FirstTraffic } from '../core/first-traffic.ts'
+import { FirstTraffic } from '../core/network/first-traffic.ts'
 import {
   encodeVmRecord,
   LAST_LINES_MAX,
@@ -15,11 +15,11 @@ import {
   type VmRecord,
 } from '../core/vm-record.ts'
 import { DiskError, GuestEndedError, NotMovedError, VmLeaseLostError } from '../errors.ts'
-import { giveBack } from '../give-back.ts'
-import type { GuardedMachines } from '../guarded-machines.ts'
+import { giveBack } from '../lease/give-back.ts'
+import type { GuardedMachines } from '../machine/guarded-machines.ts'
 import type { ActiveMemory } from '../host-types.ts'
-import type { Heirs, UnreplicatedMachine } from '../machine.ts'
-import { forwardFrames } from '../forward-frames.ts'
+import type { Heirs, UnreplicatedMachine } from '../machine/machine.ts'
+import { forwardFrames } from '../checkpoint/forward-frames.ts'
 import { sleep } from '../sleep.ts'
 import { StatusLines } from '../status-lines.ts'
 import { watchFaults } from '../watch-faults.ts'

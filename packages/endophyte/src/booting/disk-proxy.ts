@@ -1,7 +1,7 @@
 import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { joinStreams } from '@mycelium/interface/streams'
-import type { Firmware } from '../core/firmware.ts'
+import type { Firmware } from '../core/qemu/firmware.ts'
 import { withFlashFilter } from '../disk/flash-filter.ts'
 import { NamelessSocket } from '../qemu/nameless-socket.ts'
 import { serveAbsentDisk } from './absent-disk.ts'

@@ -1,6 +1,6 @@
 import { messageOf } from '@mycelium/interface/errors'
-import { BootOverlap, type OverlapInput } from '../core/boot-overlap.ts'
-import type { GuardedMachines } from '../guarded-machines.ts'
+import { BootOverlap, type OverlapInput } from '../core/booting/boot-overlap.ts'
+import type { GuardedMachines } from '../machine/guarded-machines.ts'
 import { EarlyGuest } from './early-guest.ts'
 import { pauseLeadMsOf } from './lease-gate.ts'
 import type { AttachedDisk, BootingEvents, BootingHostDeps } from './types.ts'

@@ -1,6 +1,6 @@
 import { messageOf } from '@mycelium/interface/errors'
-import type { GuardedMachines } from '../guarded-machines.ts'
-import type { UnreplicatedMachine } from '../machine.ts'
+import type { GuardedMachines } from '../machine/guarded-machines.ts'
+import type { UnreplicatedMachine } from '../machine/machine.ts'
 import { DiskProxy } from './disk-proxy.ts'
 import { HELD_OUTPUT_MAX } from './lease-gate.ts'
 

@@ -1,4 +1,4 @@
-import { LeaseTimer, type LeaseTimerDeps } from '../lease-timer.ts'
+import { LeaseTimer, type LeaseTimerDeps } from '../lease/lease-timer.ts'
 
 /** The most output that is held. A paused guest adds only what its sockets had buffered. */
 export const HELD_OUTPUT_MAX = 256

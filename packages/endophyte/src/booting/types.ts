@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream'
 import type { AbortOptions, NodeId, TypedEvents } from '@mycelium/interface'
-import type { BootOrder } from '../core/boot-turn.ts'
-import type { TrafficMilestone } from '../core/first-traffic.ts'
+import type { BootOrder } from '../core/booting/boot-turn.ts'
+import type { TrafficMilestone } from '../core/network/first-traffic.ts'
 import type {
   ActiveMemory,
   EndophyteEvents,
@@ -9,7 +9,7 @@ import type {
   StartOptions,
   VmConfig,
 } from '../host-types.ts'
-import type { Heirs } from '../machine.ts'
+import type { Heirs } from '../machine/machine.ts'
 
 /** A disk that NBD serves on this machine, with no other writer, until it is disposed. */
 export interface AttachedDisk extends AsyncDisposable {

@@ -1,8 +1,8 @@
 /** Copies the disk of a stopped VM between a host's directory and any other volume. */
 import type { AbortOptions, BlockVolume, FencingEpoch, NodeId } from '@mycelium/interface'
 import { copyData } from '@mycelium/volume'
-import { holdsAll, type LastLease } from '../core/disk-state.ts'
-import type { DiskInit } from '../core/qemu-command.ts'
+import { holdsAll, type LastLease } from '../core/disk/disk-state.ts'
+import type { DiskInit } from '../core/qemu/qemu-command.ts'
 import { DiskError } from '../errors.ts'
 import { readDiskState } from './disk-files.ts'
 import { DiskFolder } from './disk-folder.ts'

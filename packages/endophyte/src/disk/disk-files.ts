@@ -4,9 +4,9 @@ import { open, rename, rm, stat, utimes } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { readPrivateFile, syncFolder } from '@mycelium/disk'
 import type { FencingEpoch, UnixMs } from '@mycelium/interface'
-import { decodeDiskState, type DiskState, mayBeAhead } from '../core/disk-state.ts'
-import type { DiskInit } from '../core/qemu-command.ts'
-import { ALL_EPOCHS } from '../core/resync.ts'
+import { decodeDiskState, type DiskState, mayBeAhead } from '../core/disk/disk-state.ts'
+import type { DiskInit } from '../core/qemu/qemu-command.ts'
+import { ALL_EPOCHS } from '../core/disk/resync.ts'
 import { DiskError } from '../errors.ts'
 
 const STATE_BYTES_MAX = 4_096

@@ -1,11 +1,11 @@
 import type { MonotonicMs } from '@mycelium/interface'
-import { costOf, type DiskWrite } from '../core/disk-write.ts'
+import { costOf, type DiskWrite } from '../core/disk/disk-write.ts'
 import {
   type ResyncLimits,
   type ResyncOrigin,
   type ResyncProgress,
   unionOf,
-} from '../core/resync.ts'
+} from '../core/disk/resync.ts'
 import type { DiskParts } from './disk-parts.ts'
 import type { JournalNote } from './journal.ts'
 

@@ -9,9 +9,9 @@ import {
   REGION_BYTES,
 } from '@mycelium/storage/core'
 import { type ByteAccess, createByteAccess, type SnapshotVolume } from '@mycelium/volume'
-import { type DiskState, encodeDiskState } from '../core/disk-state.ts'
-import type { DiskWrite, SnapshotMark } from '../core/disk-write.ts'
-import type { DiskInit } from '../core/qemu-command.ts'
+import { type DiskState, encodeDiskState } from '../core/disk/disk-state.ts'
+import type { DiskWrite, SnapshotMark } from '../core/disk/disk-write.ts'
+import type { DiskInit } from '../core/qemu/qemu-command.ts'
 import {
   ALL_EPOCHS,
   type Lineage,
@@ -20,7 +20,7 @@ import {
   type ResyncOrigin,
   ResyncProgress,
   unionOf,
-} from '../core/resync.ts'
+} from '../core/disk/resync.ts'
 import { DiskError } from '../errors.ts'
 import { diskPathsIn, restoreDiskTime } from './disk-files.ts'
 import { DiskFiller } from './disk-filler.ts'

@@ -9,8 +9,8 @@ import {
   DiskReplicaCore,
   type DiskReplicaEffect,
   type DiskReplicaInput,
-} from '../core/disk-replica.ts'
-import { ALL_EPOCHS } from '../core/resync.ts'
+} from '../core/disk/disk-replica.ts'
+import { ALL_EPOCHS } from '../core/disk/resync.ts'
 import { DiskError } from '../errors.ts'
 import { chunkSummer, isUnreadable } from './chunk-sums.ts'
 import type { DiskFolder } from './disk-folder.ts'

@@ -1,8 +1,8 @@
 /** The snapshots of a host's copy of a VM's disk, and the work on it while no guest uses it. */
 import type { BlockVolume, FencingEpoch, NodeId } from '@mycelium/interface'
 import type { SnapshotVolume } from '@mycelium/volume'
-import { holdsAll, type LastLease } from '../core/disk-state.ts'
-import type { DiskInit } from '../core/qemu-command.ts'
+import { holdsAll, type LastLease } from '../core/disk/disk-state.ts'
+import type { DiskInit } from '../core/qemu/qemu-command.ts'
 import { readDiskState } from './disk-files.ts'
 import { DiskFolder } from './disk-folder.ts'
 import { openBlank } from './replace-disk.ts'

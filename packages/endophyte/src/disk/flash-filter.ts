@@ -1,6 +1,6 @@
 /** Removes the writes to UEFI's flash that change nothing from QEMU's NBD requests. */
 import { Duplex } from 'node:stream'
-import { type Firmware, UEFI_AREA_BYTES } from '../core/firmware.ts'
+import { type Firmware, UEFI_AREA_BYTES } from '../core/qemu/firmware.ts'
 
 const CLIENT_FLAGS_BYTES = 4
 const OPTION = { bytes: 16, lengthAt: 12 } as const

@@ -1,6 +1,12 @@
 import type { FencingEpoch, MonotonicMs } from '@mycelium/interface'
 import { DiskHistory, type DiskMap } from '@mycelium/storage/core'
-import { ALL_EPOCHS, extendLineage, historiesOf, type Lineage, unionOf } from '../core/resync.ts'
+import {
+  ALL_EPOCHS,
+  extendLineage,
+  historiesOf,
+  type Lineage,
+  unionOf,
+} from '../core/disk/resync.ts'
 import type { DiskFolder } from './disk-folder.ts'
 
 export interface GuestMarksDeps {

@@ -1,7 +1,7 @@
 import type { FileHandle } from 'node:fs/promises'
 import { createWholeFile, openPrivateFile, readAll, writeAll } from '@mycelium/disk'
-import type { DiskWrite } from '../core/disk-write.ts'
-import type { JournalEntry } from '../core/write-back.ts'
+import type { DiskWrite } from '../core/disk/disk-write.ts'
+import type { JournalEntry } from '../core/disk/write-back.ts'
 import { DiskError } from '../errors.ts'
 import {
   decodeDiskMessage,

@@ -1,6 +1,6 @@
 import type { BulkChannel, Clock, MonotonicMs } from '@mycelium/interface'
 import { createPacker, PAGE_BYTES, type Packer, type Region } from '@mycelium/ram'
-import { type DiskRead, ReferenceChoice } from '../core/known-blocks.ts'
+import { type DiskRead, ReferenceChoice } from '../core/disk/known-blocks.ts'
 import type { StandbyWork } from './wire.ts'
 
 /** What packing needs of a host. */

@@ -1,9 +1,9 @@
 import type { AbortOptions, BlockVolume, Bytes, FencingEpoch } from '@mycelium/interface'
 import { digestBlocks, PAGE_BYTES } from '@mycelium/ram'
-import { costOf, type DiskWrite, type SnapshotMark } from '../core/disk-write.ts'
-import { GuestFlushes } from '../core/guest-flushes.ts'
-import type { DiskRead } from '../core/known-blocks.ts'
-import { BACKLOG_MS } from '../core/write-back.ts'
+import { costOf, type DiskWrite, type SnapshotMark } from '../core/disk/disk-write.ts'
+import { GuestFlushes } from '../core/disk/guest-flushes.ts'
+import type { DiskRead } from '../core/disk/known-blocks.ts'
+import { BACKLOG_MS } from '../core/disk/write-back.ts'
 import { DiskRequests, type RequestKind } from './disk-requests.ts'
 import type { ReadableVolume } from './sparse-reader.ts'
 

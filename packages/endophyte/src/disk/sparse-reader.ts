@@ -1,6 +1,6 @@
 import type { BlockVolume } from '@mycelium/interface'
 import { CHUNK_BYTES, readChunks } from '@mycelium/storage'
-import type { DiskWrite } from '../core/disk-write.ts'
+import type { DiskWrite } from '../core/disk/disk-write.ts'
 
 /** How far ahead one extent query looks. */
 const AHEAD_BYTES = 64 * 2 ** 20

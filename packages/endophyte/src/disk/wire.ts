@@ -16,8 +16,8 @@
 import { crc32 } from 'node:zlib'
 import { PAGE_BYTES } from '@mycelium/ram'
 import { type DiskEnd, DiskMap, REGION_BYTES, SUM_BYTES } from '@mycelium/storage/core'
-import { type DiskWrite, WRITE_HEAD_BYTES } from '../core/disk-write.ts'
-import type { Lineage, ResyncOrigin } from '../core/resync.ts'
+import { type DiskWrite, WRITE_HEAD_BYTES } from '../core/disk/disk-write.ts'
+import type { Lineage, ResyncOrigin } from '../core/disk/resync.ts'
 import { DiskError } from '../errors.ts'
 
 /** What a standby has spent on one checkpoint. Times are whole milliseconds. */

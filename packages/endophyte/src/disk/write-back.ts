@@ -3,15 +3,15 @@ import type { AbortOptions, BlockVolume, FencingEpoch, MonotonicMs } from '@myce
 import { errorOf } from '@mycelium/interface/errors'
 import { DiskHistory } from '@mycelium/storage/core'
 import type { ByteAccess } from '@mycelium/volume'
-import type { DiskState } from '../core/disk-state.ts'
-import type { DiskWrite, SnapshotMark } from '../core/disk-write.ts'
+import type { DiskState } from '../core/disk/disk-state.ts'
+import type { DiskWrite, SnapshotMark } from '../core/disk/disk-write.ts'
 import {
   replay,
   WriteBackCore,
   type WriteBackLimits,
   type WriteBackStep,
-} from '../core/write-back.ts'
-import { type DiskRange, WriteMap } from '../core/write-map.ts'
+} from '../core/disk/write-back.ts'
+import { type DiskRange, WriteMap } from '../core/disk/write-map.ts'
 import { DiskError } from '../errors.ts'
 import type { Journal } from './journal.ts'
 

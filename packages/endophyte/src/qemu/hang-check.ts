@@ -1,5 +1,5 @@
 import { readdir, readFile } from 'node:fs/promises'
-import { HangDetector } from '../core/hang-detector.ts'
+import { HangDetector } from '../core/qemu/hang-detector.ts'
 import type { Qemu } from './qemu-types.ts'
 
 /** Checks whether a QEMU responds: the I/O shell around {@link HangDetector}. */

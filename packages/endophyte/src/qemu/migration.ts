@@ -1,9 +1,9 @@
 import type { Socket } from 'node:net'
 import type { AbortOptions } from '@mycelium/interface'
-import { HEAD_BYTES_MAX } from '../core/migration-stream.ts'
-import { OUTGOING_URI } from '../core/qemu-descriptors.ts'
+import { HEAD_BYTES_MAX } from '../core/qemu/migration-stream.ts'
+import { OUTGOING_URI } from '../core/qemu/qemu-descriptors.ts'
 import { MachineStateError } from '../errors.ts'
-import type { QmpClient } from '../qmp/client.ts'
+import type { QmpClient } from './qmp-client.ts'
 import { NamelessSocket } from './nameless-socket.ts'
 
 /** The socket on which QEMU's outgoing migrations are received. */

@@ -4,7 +4,7 @@ import { promisify } from 'node:util'
 import { hostArchitecture } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
 import { findProgram, unlessAborted } from '@mycelium/interface/system'
-import type { QemuAccelerator, QemuArchitecture } from '../core/qemu-command.ts'
+import type { QemuAccelerator, QemuArchitecture } from '../core/qemu/qemu-command.ts'
 import {
   formatVersion,
   isOlder,
@@ -17,9 +17,9 @@ import {
   supportedMachineTypes,
   type QemuAnswers,
   type QemuVersion,
-} from '../core/qemu-probe.ts'
+} from '../core/qemu/qemu-probe.ts'
 import { NoQemuError, QemuFeatureError, QemuStartError, QemuVersionError } from '../errors.ts'
-import type { QmpClient } from '../qmp/client.ts'
+import type { QmpClient } from './qmp-client.ts'
 import { createProbeSpawner, type QemuSpawner } from './spawner.ts'
 
 export interface QemuProbeInit extends AbortOptions {
@@ -113,7 +113,7 @@ export async function queryQemu<Answer>(
   use: (qmp: QmpClient) => Promise<Answer>,
 ): Promise<Answer> {
   // Every daemon probes, but one without QEMU never gets here.
-  const { connectQmp } = await import('../qmp/client.ts')
+  const { connectQmp } = await import('./qmp-client.ts')
   const limit = AbortSignal.timeout(ASK_LIMIT_MS)
   const signal = options.signal ? AbortSignal.any([options.signal, limit]) : limit
   const args = [

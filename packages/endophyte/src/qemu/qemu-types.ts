@@ -1,9 +1,9 @@
 /** The types of the QEMU process driver in `qemu.ts`. */
 import type { Duplex } from 'node:stream'
 import type { AbortOptions, TypedEvents } from '@mycelium/interface'
-import type { QemuMachine, QemuRole } from '../core/qemu-command.ts'
-import type { QmpClient } from '../qmp/client.ts'
-import type { QmpGuestCause } from '../qmp/commands.ts'
+import type { QemuMachine, QemuRole } from '../core/qemu/qemu-command.ts'
+import type { QmpClient } from './qmp-client.ts'
+import type { QmpGuestCause } from './qmp-commands.ts'
 import type { WhenCommitted } from './screen.ts'
 import type { QemuExit, QemuSpawner, QemuUser } from './spawner.ts'
 

@@ -5,12 +5,12 @@ import type { Duplex } from 'node:stream'
 import type { AbortOptions } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
-import { ConsoleLines } from '../core/console-lines.ts'
-import { addTag, splitByTag } from '../core/frame-tags.ts'
-import { cutHead, STATE_BYTES_MAX } from '../core/migration-stream.ts'
-import { buildQemuArguments, secondCardDescriptor } from '../core/qemu-command.ts'
-import { DESCRIPTOR, DESCRIPTOR_COUNT, INCOMING_URI } from '../core/qemu-descriptors.ts'
-import { appendOutput, failureIn } from '../core/qemu-output.ts'
+import { ConsoleLines } from '../core/qemu/console-lines.ts'
+import { addTag, splitByTag } from '../core/network/frame-tags.ts'
+import { cutHead, STATE_BYTES_MAX } from '../core/qemu/migration-stream.ts'
+import { buildQemuArguments, secondCardDescriptor } from '../core/qemu/qemu-command.ts'
+import { DESCRIPTOR, DESCRIPTOR_COUNT, INCOMING_URI } from '../core/qemu/qemu-descriptors.ts'
+import { appendOutput, failureIn } from '../core/qemu/qemu-output.ts'
 import {
   MachineStateError,
   QemuClosedError,
@@ -18,7 +18,7 @@ import {
   QemuStartError,
   QmpLostError,
 } from '../errors.ts'
-import { connectQmp, type QmpClient } from '../qmp/client.ts'
+import { connectQmp, type QmpClient } from './qmp-client.ts'
 import { migrationEnd, MigrationSocket } from './migration.ts'
 import { openNamelessFile } from './nameless-file.ts'
 import { NetworkCard } from './network-card.ts'

@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { STATE_PATH } from '../core/qemu-descriptors.ts'
-import type { QmpClient } from '../qmp/client.ts'
+import { STATE_PATH } from '../core/qemu/qemu-descriptors.ts'
+import type { QmpClient } from './qmp-client.ts'
 import { PauseClient } from './pause-client.ts'
 
 const SAVE = { filename: STATE_PATH, live: false } as const

@@ -2,7 +2,7 @@
 import { chmodSync, chownSync, closeSync, constants, fstatSync, lstatSync } from 'node:fs'
 import { mkdtempSync, openSync, readdirSync, rmdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import type { QmpClient } from '../qmp/client.ts'
+import type { QmpClient } from './qmp-client.ts'
 import { FOLDER, O_PATH } from './nameless-socket.ts'
 import type { QemuUser } from './spawner.ts'
 

@@ -4,7 +4,7 @@ import { createVirtualClock } from '@mycelium/simulator'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { HEAD_START_MS } from '../../src/booting/await-former-host.ts'
 import { type Turn, TurnWaiter } from '../../src/booting/await-turn.ts'
-import { PATIENCE_MS_MAX } from '../../src/core/patience.ts'
+import { PATIENCE_MS_MAX } from '../../src/core/lease/patience.ts'
 import { encodeVmRecord } from '../../src/core/vm-record.ts'
 
 const TTL_MS = 3_000

@@ -7,10 +7,10 @@ import { expect, onTestFinished, test } from 'vitest'
 import { BootingVmHost } from '../../src/booting/booting-host.ts'
 import { HELD_OUTPUT_MAX } from '../../src/booting/lease-gate.ts'
 import type { BootingHostDeps } from '../../src/booting/types.ts'
-import { WAIT_TTLS } from '../../src/core/boot-overlap.ts'
+import { WAIT_TTLS } from '../../src/core/booting/boot-overlap.ts'
 import { encodeVmRecord } from '../../src/core/vm-record.ts'
-import type { GuardedMachines } from '../../src/guarded-machines.ts'
-import type { MachineEvents } from '../../src/machine.ts'
+import type { GuardedMachines } from '../../src/machine/guarded-machines.ts'
+import type { MachineEvents } from '../../src/machine/machine.ts'
 import { segmentOf } from '../segments.ts'
 
 const TTL_MS = 3_000

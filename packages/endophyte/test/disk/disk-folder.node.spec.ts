@@ -2,7 +2,7 @@
 import { cp, mkdir, readFile, rm, stat, truncate, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import type { DiskWrite } from '../../src/core/disk-write.ts'
+import type { DiskWrite } from '../../src/core/disk/disk-write.ts'
 import { readDiskState, readDiskTime } from '../../src/disk/disk-files.ts'
 import { DiskFolder } from '../../src/disk/disk-folder.ts'
 import { block, makeFolder } from './disk-kit.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { UEFI_AREA_BYTES } from '../../src/core/firmware.ts'
+import { UEFI_AREA_BYTES } from '../../src/core/qemu/firmware.ts'
 import { FlashFilter } from '../../src/disk/flash-filter.ts'
 
 const [READ, WRITE, CACHE, FUA_WRITE] = [0, 1, 5, 0x1_00_01]

@@ -1,5 +1,5 @@
 import { expect } from 'vitest'
-import { emulatedPlatform } from '../../src/core/host-abilities.ts'
+import { emulatedPlatform } from '../../src/core/probe/host-abilities.ts'
 import type { QemuProbe } from '../../src/index.ts'
 import type { TransferReport } from '../programs/transfer-client.ts'
 import { makeNetworkKit, type NetworkHost } from './network-kit.ts'

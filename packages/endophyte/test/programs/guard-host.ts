@@ -4,7 +4,7 @@
  *
  * usage: guard-host.ts TTL_MS [RELEASE_PATH]
  */
-import { createDeadlineRegion, spawnGuarded } from '../../src/guard.ts'
+import { createDeadlineRegion, spawnGuarded } from '../../src/machine/guard.ts'
 import { clock } from '../process-kit.ts'
 
 const [ttlMs = '', releasePath] = process.argv.slice(2)

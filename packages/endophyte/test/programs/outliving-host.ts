@@ -10,8 +10,8 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { prepareGuestImage } from '@mycelium/images'
 import { createRegion, shimPath } from '@mycelium/ram'
-import { findGuard } from '../../src/guard.ts'
-import { GuardedMachines } from '../../src/guarded-machines.ts'
+import { findGuard } from '../../src/machine/guard.ts'
+import { GuardedMachines } from '../../src/machine/guarded-machines.ts'
 import { probeQemu } from '../../src/index.ts'
 
 const { kernelPath, initrdPath } = await prepareGuestImage()

@@ -5,8 +5,8 @@
  * usage: paged-machines.ts OTHER_PAGE_BYTES
  */
 import { prepareGuestImage } from '@mycelium/images'
-import { createGuardedMachine } from '../../src/guarded-machine.ts'
-import { emulatedPlatform } from '../../src/core/host-abilities.ts'
+import { createGuardedMachine } from '../../src/machine/guarded-machine.ts'
+import { emulatedPlatform } from '../../src/core/probe/host-abilities.ts'
 import { probeQemu } from '../../src/index.ts'
 
 const qemu = await probeQemu()

@@ -4,7 +4,7 @@ import { prepareFirmware } from '@mycelium/images'
 import { createMemoryDisk } from '@mycelium/interface/testing'
 import { createNbdServer } from '@mycelium/nbd'
 import { beforeAll, expect, test, vi } from 'vitest'
-import { flushesInPause } from '../../src/core/guest-flushes.ts'
+import { flushesInPause } from '../../src/core/disk/guest-flushes.ts'
 import { makeGuest, prepareHost } from './guest-harness.ts'
 
 let host: Awaited<ReturnType<typeof prepareHost>>

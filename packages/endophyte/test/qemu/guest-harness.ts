@@ -8,8 +8,8 @@ import {
   type GuestLoad,
   prepareGuestImage,
 } from '@mycelium/images'
-import { emulatedPlatform } from '../../src/core/host-abilities.ts'
-import type { QemuMachine } from '../../src/core/qemu-command.ts'
+import { emulatedPlatform } from '../../src/core/probe/host-abilities.ts'
+import type { QemuMachine } from '../../src/core/qemu/qemu-command.ts'
 import { openNamelessFile } from '../../src/qemu/nameless-file.ts'
 import { probeQemu, type QemuProbe } from '../../src/qemu/probe.ts'
 import { createQemu } from '../../src/qemu/qemu.ts'

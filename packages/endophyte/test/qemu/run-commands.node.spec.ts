@@ -3,13 +3,13 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { DESCRIPTOR } from '../../src/core/qemu-descriptors.ts'
-import { Preload } from '../../src/preload.ts'
+import { DESCRIPTOR } from '../../src/core/qemu/qemu-descriptors.ts'
+import { Preload } from '../../src/machine/preload.ts'
 import { openNamelessFile } from '../../src/qemu/nameless-file.ts'
 import { PauseClient } from '../../src/qemu/pause-client.ts'
 import { probeQemu } from '../../src/qemu/probe.ts'
 import { RunCommands } from '../../src/qemu/run-commands.ts'
-import { connectQmp } from '../../src/qmp/client.ts'
+import { connectQmp } from '../../src/qemu/qmp-client.ts'
 
 /** @param environment - overrides that of the shim */
 async function start(environment: NodeJS.ProcessEnv = {}) {

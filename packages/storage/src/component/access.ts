@@ -4,10 +4,10 @@ import type { AbortOptions } from '@mycelium/interface'
 import { prefixed } from '@mycelium/interface/errors'
 import type { VolumeRecord } from '../core/record.ts'
 import type { OpenOptions } from '../volume-engine.ts'
-import type { VolumeDefinition } from './definition.ts'
+import type { VolumeDefinition } from './definitions/definition.ts'
 import { describeMove, describeVolume } from './describe.ts'
 import type { HandlersDeps } from './deps.ts'
-import type { InUse } from './open-volumes.ts'
+import type { InUse } from './leases/open-volumes.ts'
 import type { AttachOptions } from './volumes.ts'
 
 /** Returns a signal that also aborts when the component stops. */

@@ -12,8 +12,8 @@ import {
   rulesIn,
 } from '@mycelium/component/cli'
 import { describeRules, type PlacementRules } from '@mycelium/component/core'
-import type { ScrubResult } from '../core/owner-state.ts'
-import type { DataClass } from '../core/placement.ts'
+import type { ScrubResult } from '../core/owner/owner-state.ts'
+import type { DataClass } from '../core/placement/placement.ts'
 import { type EngineName, execute, type VOLUME_COMMANDS, type VolumeView } from './commands.ts'
 import { parseSize, renderBehind, renderSize } from './sizes.ts'
 import type { VolumeChange } from './volumes.ts'

@@ -13,7 +13,7 @@ import {
 import { COPIES_MAX, VOLUME_BYTES_MAX } from '../constants.ts'
 import type { ACTIONS, VolumeArguments } from './cli-actions.ts'
 import { DATA_CLASSES, ENGINES, VOLUME_COMMANDS } from './commands.ts'
-import { countInSync } from './metrics.ts'
+import { countInSync } from './health/metrics.ts'
 import type { RelayInit } from './mount/kernel.ts'
 import { parseSize, renderBehind, renderSize } from './sizes.ts'
 

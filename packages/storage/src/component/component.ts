@@ -13,7 +13,7 @@ import { NODE_LINKS_SERVICE } from '@mycelium/rhizomorph/component'
 import * as z from 'zod'
 import { addVolume } from './cli.ts'
 import { VOLUME_COMMANDS } from './commands.ts'
-import { volumeMetrics } from './metrics.ts'
+import { volumeMetrics } from './health/metrics.ts'
 import { listCopies, VOLUMES_PREFIX } from './paths.ts'
 import { VOLUMES_SERVICE } from './service.ts'
 import { VOLUMES_SHAPE } from './settings.ts'
@@ -80,7 +80,7 @@ export const volumesComponent: Component = defineComponent({
         ? ['the data of volumes (start the daemon to see which)']
         : [],
   }),
-  loadSecret: async () => (await import('./secret.ts')).VOLUME_KEY,
+  loadSecret: async () => (await import('./definitions/secret.ts')).VOLUME_KEY,
   loadPeers: async () => (await import('./peer-rpc.ts')).PEERS,
   load: async () => (await import('./running.ts')).createVolumes,
 })

@@ -1,8 +1,8 @@
 /** The node component of this package. It needs the optional peer dependencies. */
 export { type EngineName, ENGINES, VOLUME_COMMANDS, type VolumeView } from './commands.ts'
 export { volumesComponent } from './component.ts'
-export { CEPH_UNCHECKED } from './ceph-provider.ts'
-export type { CephProvider, CephRegistry, StorageCondition } from './ceph-provider.ts'
+export { CEPH_UNCHECKED } from './engines/ceph-provider.ts'
+export type { CephProvider, CephRegistry, StorageCondition } from './engines/ceph-provider.ts'
 export { CEPH_KEY, VOLUMES_PREFIX, ZONE_SERVICE } from './paths.ts'
 export { parseSize, renderSize } from './sizes.ts'
 export {
@@ -32,14 +32,14 @@ export {
   snapshotName,
   type SnapshotView,
   snapshotView,
-} from './snapshots/schemas.ts'
+} from './definitions/snapshot-schemas.ts'
 export type {
   FillDisk,
   NewSnapshot,
   OpenSnapshot,
   Resumption,
   Snapshots,
-} from './snapshots/types.ts'
+} from './snapshot-types.ts'
 export type {
   AttachOptions,
   NewVolume,

@@ -14,7 +14,7 @@ import { encodeJson } from '../core/record.ts'
 import { isCopyName } from '../data-path.ts'
 import { ChannelPool, type Connection } from './channel-pool.ts'
 import { scrubResult, waitReason } from './commands.ts'
-import { snapshotId } from './snapshots/schemas.ts'
+import { snapshotId } from './definitions/snapshot-schemas.ts'
 
 const PURPOSE = 'volumes/1'
 /**

@@ -16,7 +16,7 @@ interface Engine {
 }
 
 export function placerOf({ directory }: Pick<SharedState, 'directory'>, lazy: Engine): Placer {
-  const placer = () => import('./placer.ts')
+  const placer = () => import('./placement/placer.ts')
   return {
     forecast: async (options) => {
       const offers = directory.offersOf(ZONE_SERVICE)

@@ -2,7 +2,7 @@ import { type HeavyJob, ReconcileLoop } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { unlessAborted } from '@mycelium/interface/system'
 import { type CheckedCopy, type CheckedRecord, isAnswering } from '../core/findings.ts'
-import { MEASURED_MAX, orderToMeasure } from '../core/placement.ts'
+import { MEASURED_MAX, orderToMeasure } from '../core/placement/placement.ts'
 import {
   isShortOfNodes,
   type KnownNode,
@@ -10,16 +10,16 @@ import {
   planVolume,
   maintainerOf,
   type Maintenance,
-} from '../core/plan-volume.ts'
+} from '../core/placement/plan-volume.ts'
 import { copyOn, isInSync } from '../core/record.ts'
 import type { VolumeView } from './commands.ts'
-import { guestNameOf } from './guest-name.ts'
-import type { VolumeDefinition } from './definition.ts'
+import { guestNameOf } from './definitions/guest-name.ts'
+import type { VolumeDefinition } from './definitions/definition.ts'
 import { describeVolume } from './describe.ts'
 import type { HandlersDeps } from './deps.ts'
-import type { LeaseState } from './lease-state.ts'
-import type { ReplicaTrouble } from './faults.ts'
-import type { RecordedVolume } from './replica-checks.ts'
+import type { LeaseState } from './leases/lease-state.ts'
+import type { ReplicaTrouble } from './health/faults.ts'
+import type { RecordedVolume } from './peers/replica-checks.ts'
 import type { VolumesConfig } from './settings.ts'
 
 /** The settings of all volume loops. The interval bounds how late a node reacts to a change. */

@@ -15,14 +15,14 @@ import type { AbortOptions } from '@mycelium/interface'
 import { type Advised, advisedOf } from '@mycelium/interface/errors'
 import { Mirror } from '@mycelium/interface/mirror'
 import { StorageClosedError } from '../errors.ts'
-import { CephAccess, type CephRegistry } from './ceph-provider.ts'
+import { CephAccess, type CephRegistry } from './engines/ceph-provider.ts'
 import type { EngineName, VOLUME_COMMANDS } from './commands.ts'
-import { HUNG_MS } from './faults.ts'
+import { HUNG_MS } from './health/faults.ts'
 import { FINDINGS } from './findings.ts'
-import { LaneFindings } from './lane-findings.ts'
-import { volumeMetrics } from './metrics.ts'
+import { LaneFindings } from './health/lane-findings.ts'
+import { volumeMetrics } from './health/metrics.ts'
 import { listCopies, VOLUMES_PREFIX } from './paths.ts'
-import { serviceReportsOf } from './service-reports.ts'
+import { serviceReportsOf } from './health/service-reports.ts'
 import { placerOf, zoneOffers } from './placer-hooks.ts'
 import type { VolumesConfig } from './settings.ts'
 import type { VolumeManager, VolumeManagerDeps } from './volume-manager.ts'
@@ -187,7 +187,7 @@ function shutdownHookOf(lazy: LazyManager): ShutdownHook {
         await flushMounts(options.signal ?? new AbortController().signal)
       }
       if (scope === 'machine' || phase !== 'flush') return done
-      const { replicasAtShutdown } = await import('./drain.ts')
+      const { replicasAtShutdown } = await import('./placement/drain.ts')
       return replicasAtShutdown(await lazy.use(({ handlers }) => handlers.list(options)), nodes)
     },
   }

@@ -1,5 +1,5 @@
 import type { ServiceKey } from '@mycelium/component'
-import type { CephRegistry } from './ceph-provider.ts'
+import type { CephRegistry } from './engines/ceph-provider.ts'
 import type { VolumesOfNode } from './volumes.ts'
 
 /** The network's volumes. */

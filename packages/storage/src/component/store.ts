@@ -7,7 +7,12 @@ import type { AbortOptions, KeyValueState, Mutation } from '@mycelium/interface'
 import { type Mirror, readPrefix } from '@mycelium/interface/mirror'
 import { encodeJson } from '../core/record.ts'
 import { StorageExistsError, StorageFormatError, StorageNotFoundError } from '../errors.ts'
-import { definitionCodec, idsOf, type VolumeDefinition, withVersion } from './definition.ts'
+import {
+  definitionCodec,
+  idsOf,
+  type VolumeDefinition,
+  withVersion,
+} from './definitions/definition.ts'
 import { DELETED_PREFIX, VOLUMES_PREFIX } from './paths.ts'
 
 /**

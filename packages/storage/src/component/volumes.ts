@@ -1,10 +1,10 @@
 /** The volume API for other components. */
 import type { OptionsOf } from '@mycelium/component'
 import type { AbortOptions, FencingLease } from '@mycelium/interface'
-import type { ReplicatedVolume } from '../replicated-volume.ts'
+import type { ReplicatedVolume } from '../owner/replicated-volume.ts'
 import type { OpenOptions, VolumeAttachment } from '../volume-engine.ts'
 import type { VOLUME_COMMANDS, VolumeView } from './commands.ts'
-import type { FillDisk, Resumption, Snapshots } from './snapshots/types.ts'
+import type { FillDisk, Resumption, Snapshots } from './snapshot-types.ts'
 
 export type NewVolume = OptionsOf<(typeof VOLUME_COMMANDS)['volume.create']> & {
   /** The owning resource, such as `VM web`. Commands neither delete nor mount an owned volume. */

@@ -1,5 +1,5 @@
 /** The types of the native addon. */
-import type { Account } from '../core/delegation.ts'
+import type { Account } from '../core/owner/delegation.ts'
 
 /** The terms of a delegation, as the native thread takes them. */
 export interface NativeTerms {

@@ -1,6 +1,6 @@
 /** Has each replica read its snapshots, and repairs their damage from the other replicas. */
 import { isFault, type Range, type Reply, type SnapshotRequest } from '../core/messages.ts'
-import type { ScrubResult } from '../core/owner-state.ts'
+import type { ScrubResult } from '../core/owner/owner-state.ts'
 
 /** Sends a request to one replica. */
 type Ask = (request: SnapshotRequest) => Promise<Reply>

@@ -4,8 +4,8 @@ import type { AbortOptions, BlockVolume } from '@mycelium/interface'
 import { CHUNK_BYTES } from '../chunks.ts'
 import { PIECE_BYTES, ZEROES_BYTES } from '../constants.ts'
 import { type Extent, partsOf, type Range } from '../core/messages.ts'
-import type { Outcome } from '../core/owner-state.ts'
-import type { Operation } from '../core/owner.ts'
+import type { Outcome } from '../core/owner/owner-state.ts'
+import type { Operation } from '../core/owner/owner.ts'
 
 /** How many pieces are copied at once, so that the replicas save old chunks with shared flushes. */
 const PIECES_AT_ONCE = 16

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { describeVolume } from '../../src/component/describe.ts'
-import { LaneFindings } from '../../src/component/lane-findings.ts'
+import { LaneFindings } from '../../src/component/health/lane-findings.ts'
 
 /** Describes a volume with replicas on a and b, whose user reaches this node through a relay. */
 function viewWith(relayed: string): ReturnType<typeof describeVolume> {

@@ -1,7 +1,7 @@
 /** What a volume says while its replica moves from b to c. */
 import { expect, test } from 'vitest'
 import { describeVolume } from '../../src/component/describe.ts'
-import { volumeDuties } from '../../src/component/drain.ts'
+import { volumeDuties } from '../../src/component/placement/drain.ts'
 
 function viewOf(states: Readonly<Record<string, string>>): ReturnType<typeof describeVolume> {
   const copies = Object.entries(states).map(([node, state]) => ({

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { createSystemClock } from '@mycelium/interface/system'
-import { DiskProbe } from '../../src/component/disk-probe.ts'
+import { DiskProbe } from '../../src/component/health/disk-probe.ts'
 import { A, holds, ID, MIB, Network } from '../storage-kit.ts'
 
 const network = await Network.of([])

@@ -3,7 +3,7 @@ import { type BlockVolume, type Bytes, type FencingEpoch, VolumeIoError } from '
 import { pause } from '@mycelium/interface/system'
 import { BLOCK_BYTES, RETRY_MS, ZEROES_BYTES } from '../../constants.ts'
 import { partsOf } from '../../core/messages.ts'
-import { FLAGS, NbdLine, type NbdRequest } from '../../nbd-line.ts'
+import { FLAGS, NbdLine, type NbdRequest } from '../../nbd/nbd-line.ts'
 
 /** The largest request to send, which is half of the server's limit. */
 const PART_BYTES = 2 ** 24

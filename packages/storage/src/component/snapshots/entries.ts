@@ -10,8 +10,8 @@ import {
   takenSnapshots,
   USER_SNAPSHOTS_MAX,
 } from '../../core/snapshot-list.ts'
-import { snapshotName } from './schemas.ts'
-import type { NewSnapshot } from './types.ts'
+import { snapshotName } from '../definitions/snapshot-schemas.ts'
+import type { NewSnapshot } from '../snapshot-types.ts'
 
 const STEMS: Partial<Record<SnapshotEntry['reason'], string>> = {
   user: 'snapshot',

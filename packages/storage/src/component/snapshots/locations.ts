@@ -2,7 +2,7 @@
 import type { NodeId } from '@mycelium/interface'
 import type { VolumeRecord } from '../../core/record.ts'
 import type { HandlersDeps } from '../deps.ts'
-import type { RecordedVolume } from '../replica-checks.ts'
+import type { RecordedVolume } from '../peers/replica-checks.ts'
 
 /** Returns the nodes of all replicas: this one first, and the unreachable ones last. */
 export function nodesToRead({ self, members }: HandlersDeps, { copies }: VolumeRecord): NodeId[] {

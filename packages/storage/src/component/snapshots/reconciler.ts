@@ -1,8 +1,8 @@
 import { keptSnapshots } from '../../core/snapshot-list.ts'
-import type { EmbeddedEngineEvents } from '../../owner-driver.ts'
-import type { VolumeDefinition } from '../definition.ts'
+import type { EmbeddedEngineEvents } from '../../owner/owner-driver.ts'
+import type { VolumeDefinition } from '../definitions/definition.ts'
 import type { HandlersDeps } from '../deps.ts'
-import { isOnCeph } from '../volume-id.ts'
+import { isOnCeph } from '../definitions/volume-id.ts'
 import { isOwnSnapshotId } from './entries.ts'
 import { resumeRollback } from './rollback.ts'
 

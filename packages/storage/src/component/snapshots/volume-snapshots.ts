@@ -6,13 +6,13 @@ import type { VolumeRecord } from '../../core/record.ts'
 import { type SnapshotEntry, takenSnapshots } from '../../core/snapshot-list.ts'
 import type { VolumeSnapshot } from '../../snapshots/types.ts'
 import { asAuthority, findVolume, holdVolume, refuseUnfilled } from '../access.ts'
-import type { VolumeDefinition } from '../definition.ts'
+import type { VolumeDefinition } from '../definitions/definition.ts'
 import type { HandlersDeps } from '../deps.ts'
-import { AGAIN_MS, PATIENCE_MS } from '../lease-holder-client.ts'
-import type { InUse } from '../open-volumes.ts'
-import { openVolumeKey } from '../secret.ts'
+import { AGAIN_MS, PATIENCE_MS } from '../leases/lease-holder-client.ts'
+import type { InUse } from '../leases/open-volumes.ts'
+import { openVolumeKey } from '../definitions/secret.ts'
 import { renderSize } from '../sizes.ts'
-import { isOnCeph } from '../volume-id.ts'
+import { isOnCeph } from '../definitions/volume-id.ts'
 import {
   findSnapshot,
   newSnapshotId,
@@ -22,8 +22,8 @@ import {
 } from './entries.ts'
 import { nodesToRead, nodesWith, snapshotsByNode } from './locations.ts'
 import { cancelRollback, finishRollback, refuseSecondChange } from './rollback.ts'
-import type { SnapshotView } from './schemas.ts'
-import type { NewSnapshot, OpenSnapshot, Snapshots } from './types.ts'
+import type { SnapshotView } from '../definitions/snapshot-schemas.ts'
+import type { NewSnapshot, OpenSnapshot, Snapshots } from '../snapshot-types.ts'
 
 /** How long a rollback waits for a user that is about to close the volume. */
 const CLOSING_MS = 5_000
