@@ -32,7 +32,7 @@ const addresses = async (count: number): Promise<string[]> =>
 /** Runs Node on the sources, and collects the lines that it prints. */
 function run(args: readonly string[]) {
   const child = spawn(process.execPath, ['--conditions=@mycelium/source', ...args], {
-    cwd: import.meta.dirname,
+    cwd: join(import.meta.dirname, '..'),
     stdio: ['pipe', 'pipe', 'inherit'],
   })
   const lines: string[] = []
@@ -132,7 +132,7 @@ test("the README's first program goes on after a kill", async () => {
 test('warns when a synchronous call waits for its own NBD server', async () => {
   const args = ['programs/blocking-member.ts', root, ...(await addresses(1))]
   const child = spawn(process.execPath, ['--conditions=@mycelium/source', ...args], {
-    cwd: import.meta.dirname,
+    cwd: join(import.meta.dirname, '..'),
   })
   const ended = once(child, 'close')
   onTestFinished(async () => void (await Promise.all([child.stdin.end(), ended])))
