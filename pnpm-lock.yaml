@@ -16,6 +16,550 @@ importers:
 
   .: {}
 
+  components/access:
+    dependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../../packages/component
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../../packages/identity
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../../packages/interface
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+      zod:
+        specifier: ^4.7.4
+        version: 4.7.4
+    devDependencies:
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../../packages/simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
+
+  components/drills:
+    dependencies:
+      '@mycelium/backup':
+        specifier: workspace:^
+        version: link:../../packages/backup
+      '@mycelium/ceph':
+        specifier: workspace:^
+        version: link:../../packages/ceph
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../../packages/component
+      '@mycelium/compose':
+        specifier: workspace:^
+        version: link:../../packages/compose
+      '@mycelium/endophyte':
+        specifier: workspace:^
+        version: link:../../packages/endophyte
+      '@mycelium/endpoints':
+        specifier: workspace:^
+        version: link:../../packages/endpoints
+      '@mycelium/events':
+        specifier: workspace:^
+        version: link:../events
+      '@mycelium/fabric':
+        specifier: workspace:^
+        version: link:../../packages/fabric
+      '@mycelium/gateway':
+        specifier: workspace:^
+        version: link:../../packages/gateway
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../../packages/identity
+      '@mycelium/images':
+        specifier: workspace:^
+        version: link:../../packages/images
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../../packages/interface
+      '@mycelium/lan':
+        specifier: workspace:^
+        version: link:../lan
+      '@mycelium/lease':
+        specifier: workspace:^
+        version: link:../../packages/lease
+      '@mycelium/management':
+        specifier: workspace:^
+        version: link:../management
+      '@mycelium/processes':
+        specifier: workspace:^
+        version: link:../../packages/processes
+      '@mycelium/ram':
+        specifier: workspace:^
+        version: link:../../packages/ram
+      '@mycelium/rhizomorph':
+        specifier: workspace:^
+        version: link:../../packages/rhizomorph
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../../packages/simulator
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../../packages/spores
+      '@mycelium/storage':
+        specifier: workspace:^
+        version: link:../../packages/storage
+      '@mycelium/vms':
+        specifier: workspace:^
+        version: link:../vms
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+      ws:
+        specifier: ^8.23.4
+        version: 8.23.4
+    devDependencies:
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
+      '@types/ws':
+        specifier: 8.18.2
+        version: 8.18.2
+
+  components/events:
+    dependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../../packages/component
+      '@mycelium/disk':
+        specifier: workspace:^
+        version: link:../../packages/disk
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../../packages/interface
+      '@mycelium/management':
+        specifier: workspace:^
+        version: link:../management
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../../packages/spores
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+      nodemailer:
+        specifier: ^11.4.4
+        version: 11.4.4
+      zod:
+        specifier: ^4.7.4
+        version: 4.7.4
+    devDependencies:
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../../packages/simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
+
+  components/https:
+    dependencies:
+      '@mycelium/access':
+        specifier: workspace:^
+        version: link:../access
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../../packages/component
+      '@mycelium/compose':
+        specifier: workspace:^
+        version: link:../../packages/compose
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../../packages/identity
+      '@mycelium/images':
+        specifier: workspace:^
+        version: link:../../packages/images
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../../packages/interface
+      '@mycelium/lan':
+        specifier: workspace:^
+        version: link:../lan
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+      zod:
+        specifier: ^4.7.4
+        version: 4.7.4
+    devDependencies:
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../../packages/simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
+
+  components/lan:
+    dependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../../packages/component
+      '@mycelium/fabric':
+        specifier: workspace:^
+        version: link:../../packages/fabric
+      '@mycelium/gateway':
+        specifier: workspace:^
+        version: link:../../packages/gateway
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../../packages/identity
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../../packages/interface
+      '@mycelium/rhizomorph':
+        specifier: workspace:^
+        version: link:../../packages/rhizomorph
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../../packages/spores
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+      zod:
+        specifier: ^4.7.4
+        version: 4.7.4
+    devDependencies:
+      '@mycelium/cni':
+        specifier: workspace:^
+        version: link:../../packages/cni
+      '@mycelium/images':
+        specifier: workspace:^
+        version: link:../../packages/images
+      '@mycelium/lease':
+        specifier: workspace:^
+        version: link:../../packages/lease
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../../packages/simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
+
+  components/management:
+    dependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../../packages/component
+      '@mycelium/disk':
+        specifier: workspace:^
+        version: link:../../packages/disk
+      '@mycelium/fabric':
+        specifier: workspace:^
+        version: link:../../packages/fabric
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../../packages/identity
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../../packages/interface
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../../packages/spores
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+      zod:
+        specifier: ^4.7.4
+        version: 4.7.4
+    devDependencies:
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../../packages/simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
+
+  components/membership:
+    dependencies:
+      '@libp2p/crypto':
+        specifier: ^5.2.2
+        version: 5.2.2
+      '@multiformats/multiaddr':
+        specifier: ^13.0.3
+        version: 13.0.3
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../../packages/component
+      '@mycelium/disk':
+        specifier: workspace:^
+        version: link:../../packages/disk
+      '@mycelium/fabric':
+        specifier: workspace:^
+        version: link:../../packages/fabric
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../../packages/identity
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../../packages/interface
+      '@mycelium/management':
+        specifier: workspace:^
+        version: link:../management
+      '@mycelium/setup':
+        specifier: workspace:^
+        version: link:../setup
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+
+  components/names:
+    dependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../../packages/component
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../../packages/interface
+      '@mycelium/lan':
+        specifier: workspace:^
+        version: link:../lan
+      '@mycelium/tasks':
+        specifier: workspace:^
+        version: link:../../packages/tasks
+      '@mycelium/vms':
+        specifier: workspace:^
+        version: link:../vms
+      zod:
+        specifier: ^4.7.4
+        version: 4.7.4
+
+  components/page:
+    dependencies:
+      '@mycelium/access':
+        specifier: workspace:^
+        version: link:../access
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../../packages/component
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../../packages/interface
+      '@mycelium/lan':
+        specifier: workspace:^
+        version: link:../lan
+      zod:
+        specifier: ^4.7.4
+        version: 4.7.4
+    devDependencies:
+      '@mycelium/backup':
+        specifier: workspace:^
+        version: link:../../packages/backup
+      '@mycelium/compose':
+        specifier: workspace:^
+        version: link:../../packages/compose
+      '@mycelium/events':
+        specifier: workspace:^
+        version: link:../events
+      '@mycelium/management':
+        specifier: workspace:^
+        version: link:../management
+      '@mycelium/rhizomorph':
+        specifier: workspace:^
+        version: link:../../packages/rhizomorph
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../../packages/simulator
+      '@mycelium/storage':
+        specifier: workspace:^
+        version: link:../../packages/storage
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
+      '@mycelium/vms':
+        specifier: workspace:^
+        version: link:../vms
+      '@novnc/novnc':
+        specifier: 1.7.0
+        version: 1.7.0
+      '@xterm/addon-fit':
+        specifier: 0.11.0
+        version: 0.11.0
+      '@xterm/xterm':
+        specifier: 6.0.0
+        version: 6.0.0
+      preact:
+        specifier: 11.3.0
+        version: 11.3.0
+      uplot:
+        specifier: 1.6.32
+        version: 1.6.32
+
+  components/setup:
+    dependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../../packages/component
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../../packages/interface
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+
+  components/ssh:
+    dependencies:
+      '@mycelium/access':
+        specifier: workspace:^
+        version: link:../access
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../../packages/component
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../../packages/interface
+      '@mycelium/lan':
+        specifier: workspace:^
+        version: link:../lan
+      zod:
+        specifier: ^4.7.4
+        version: 4.7.4
+    devDependencies:
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
+      '@types/ssh2':
+        specifier: ^1.15.6
+        version: 1.15.6
+      ssh2:
+        specifier: 2.0.0
+        version: 2.0.0
+
+  components/traces:
+    dependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../../packages/component
+      '@opentelemetry/api':
+        specifier: ^1.10.0
+        version: 1.10.0
+      '@opentelemetry/core':
+        specifier: ^3.2.0
+        version: 3.2.0(@opentelemetry/api@1.10.0)
+      '@opentelemetry/exporter-trace-otlp-http':
+        specifier: ^0.303.0
+        version: 0.303.0(@opentelemetry/api@1.10.0)
+      '@opentelemetry/resources':
+        specifier: ^3.2.0
+        version: 3.2.0(@opentelemetry/api@1.10.0)
+      '@opentelemetry/sdk-trace':
+        specifier: ^3.2.0
+        version: 3.2.0(@opentelemetry/api@1.10.0)
+      zod:
+        specifier: ^4.7.4
+        version: 4.7.4
+
+  components/vms:
+    dependencies:
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../../packages/component
+      '@mycelium/disk':
+        specifier: workspace:^
+        version: link:../../packages/disk
+      '@mycelium/endophyte':
+        specifier: workspace:^
+        version: link:../../packages/endophyte
+      '@mycelium/fabric':
+        specifier: workspace:^
+        version: link:../../packages/fabric
+      '@mycelium/gateway':
+        specifier: workspace:^
+        version: link:../../packages/gateway
+      '@mycelium/identity':
+        specifier: workspace:^
+        version: link:../../packages/identity
+      '@mycelium/images':
+        specifier: workspace:^
+        version: link:../../packages/images
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../../packages/interface
+      '@mycelium/lan':
+        specifier: workspace:^
+        version: link:../lan
+      '@mycelium/ram':
+        specifier: workspace:^
+        version: link:../../packages/ram
+      '@mycelium/rhizomorph':
+        specifier: workspace:^
+        version: link:../../packages/rhizomorph
+      '@mycelium/spores':
+        specifier: workspace:^
+        version: link:../../packages/spores
+      '@mycelium/storage':
+        specifier: workspace:^
+        version: link:../../packages/storage
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+      zod:
+        specifier: ^4.7.4
+        version: 4.7.4
+    devDependencies:
+      '@mycelium/lease':
+        specifier: workspace:^
+        version: link:../../packages/lease
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../../packages/simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
+      fast-check:
+        specifier: 5.0.1
+        version: 5.0.1
+
+  components/vpn:
+    dependencies:
+      '@mycelium/access':
+        specifier: workspace:^
+        version: link:../access
+      '@mycelium/component':
+        specifier: workspace:^
+        version: link:../../packages/component
+      '@mycelium/gateway':
+        specifier: workspace:^
+        version: link:../../packages/gateway
+      '@mycelium/images':
+        specifier: workspace:^
+        version: link:../../packages/images
+      '@mycelium/interface':
+        specifier: workspace:^
+        version: link:../../packages/interface
+      '@mycelium/lan':
+        specifier: workspace:^
+        version: link:../lan
+      '@mycelium/names':
+        specifier: workspace:^
+        version: link:../names
+      '@mycelium/vms':
+        specifier: workspace:^
+        version: link:../vms
+      commander:
+        specifier: ^15.1.0
+        version: 15.1.0
+      uqr:
+        specifier: ^0.1.3
+        version: 0.1.3
+      zod:
+        specifier: ^4.7.4
+        version: 4.7.4
+    devDependencies:
+      '@mycelium/simulator':
+        specifier: workspace:^
+        version: link:../../packages/simulator
+      '@mycelium/test-support':
+        specifier: workspace:^
+        version: link:../../test-support
+      jsqr:
+        specifier: ^1.4.0
+        version: 1.4.0
+
   e2e:
     devDependencies:
       '@libp2p/crypto':
@@ -72,6 +616,9 @@ importers:
       '@mycelium/kubernetes':
         specifier: workspace:^
         version: link:../packages/kubernetes
+      '@mycelium/lan':
+        specifier: workspace:^
+        version: link:../components/lan
       '@mycelium/names':
         specifier: workspace:^
         version: link:../components/names
@@ -173,31 +720,6 @@ importers:
         specifier: 26.15.1
         version: 26.15.1
 
-  components/access:
-    dependencies:
-      '@mycelium/component':
-        specifier: workspace:^
-        version: link:../../packages/component
-      '@mycelium/identity':
-        specifier: workspace:^
-        version: link:../../packages/identity
-      '@mycelium/interface':
-        specifier: workspace:^
-        version: link:../../packages/interface
-      commander:
-        specifier: ^15.1.0
-        version: 15.1.0
-      zod:
-        specifier: ^4.7.4
-        version: 4.7.4
-    devDependencies:
-      '@mycelium/simulator':
-        specifier: workspace:^
-        version: link:../../packages/simulator
-      '@mycelium/test-support':
-        specifier: workspace:^
-        version: link:../../test-support
-
   packages/backup:
     dependencies:
       '@mycelium/interface':
@@ -219,6 +741,9 @@ importers:
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity
+      '@mycelium/lan':
+        specifier: workspace:^
+        version: link:../../components/lan
       '@mycelium/processes':
         specifier: workspace:^
         version: link:../processes
@@ -274,6 +799,9 @@ importers:
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
+      '@mycelium/lan':
+        specifier: workspace:^
+        version: link:../../components/lan
       '@mycelium/simulator':
         specifier: workspace:^
         version: link:../simulator
@@ -401,9 +929,15 @@ importers:
       '@mycelium/component':
         specifier: workspace:^
         version: link:../component
+      '@mycelium/gateway':
+        specifier: workspace:^
+        version: link:../gateway
       '@mycelium/identity':
         specifier: workspace:^
         version: link:../identity
+      '@mycelium/lan':
+        specifier: workspace:^
+        version: link:../../components/lan
       '@mycelium/names':
         specifier: workspace:^
         version: link:../../components/names
@@ -516,85 +1050,6 @@ importers:
         specifier: workspace:^
         version: link:../../test-support
 
-  components/drills:
-    dependencies:
-      '@mycelium/backup':
-        specifier: workspace:^
-        version: link:../../packages/backup
-      '@mycelium/ceph':
-        specifier: workspace:^
-        version: link:../../packages/ceph
-      '@mycelium/component':
-        specifier: workspace:^
-        version: link:../../packages/component
-      '@mycelium/compose':
-        specifier: workspace:^
-        version: link:../../packages/compose
-      '@mycelium/endophyte':
-        specifier: workspace:^
-        version: link:../../packages/endophyte
-      '@mycelium/endpoints':
-        specifier: workspace:^
-        version: link:../../packages/endpoints
-      '@mycelium/events':
-        specifier: workspace:^
-        version: link:../events
-      '@mycelium/fabric':
-        specifier: workspace:^
-        version: link:../../packages/fabric
-      '@mycelium/gateway':
-        specifier: workspace:^
-        version: link:../../packages/gateway
-      '@mycelium/identity':
-        specifier: workspace:^
-        version: link:../../packages/identity
-      '@mycelium/images':
-        specifier: workspace:^
-        version: link:../../packages/images
-      '@mycelium/interface':
-        specifier: workspace:^
-        version: link:../../packages/interface
-      '@mycelium/lease':
-        specifier: workspace:^
-        version: link:../../packages/lease
-      '@mycelium/management':
-        specifier: workspace:^
-        version: link:../management
-      '@mycelium/processes':
-        specifier: workspace:^
-        version: link:../../packages/processes
-      '@mycelium/ram':
-        specifier: workspace:^
-        version: link:../../packages/ram
-      '@mycelium/rhizomorph':
-        specifier: workspace:^
-        version: link:../../packages/rhizomorph
-      '@mycelium/simulator':
-        specifier: workspace:^
-        version: link:../../packages/simulator
-      '@mycelium/spores':
-        specifier: workspace:^
-        version: link:../../packages/spores
-      '@mycelium/storage':
-        specifier: workspace:^
-        version: link:../../packages/storage
-      '@mycelium/vms':
-        specifier: workspace:^
-        version: link:../vms
-      commander:
-        specifier: ^15.1.0
-        version: 15.1.0
-      ws:
-        specifier: ^8.23.4
-        version: 8.23.4
-    devDependencies:
-      '@mycelium/test-support':
-        specifier: workspace:^
-        version: link:../../test-support
-      '@types/ws':
-        specifier: 8.18.2
-        version: 8.18.2
-
   packages/endophyte:
     dependencies:
       '@mycelium/disk':
@@ -706,40 +1161,6 @@ importers:
         specifier: 4.7.4
         version: 4.7.4
 
-  components/events:
-    dependencies:
-      '@mycelium/component':
-        specifier: workspace:^
-        version: link:../../packages/component
-      '@mycelium/disk':
-        specifier: workspace:^
-        version: link:../../packages/disk
-      '@mycelium/interface':
-        specifier: workspace:^
-        version: link:../../packages/interface
-      '@mycelium/management':
-        specifier: workspace:^
-        version: link:../management
-      '@mycelium/spores':
-        specifier: workspace:^
-        version: link:../../packages/spores
-      commander:
-        specifier: ^15.1.0
-        version: 15.1.0
-      nodemailer:
-        specifier: ^11.4.4
-        version: 11.4.4
-      zod:
-        specifier: ^4.7.4
-        version: 4.7.4
-    devDependencies:
-      '@mycelium/simulator':
-        specifier: workspace:^
-        version: link:../../packages/simulator
-      '@mycelium/test-support':
-        specifier: workspace:^
-        version: link:../../test-support
-
   packages/fabric:
     dependencies:
       '@libp2p/circuit-relay-v2':
@@ -841,43 +1262,6 @@ importers:
       protobufjs:
         specifier: 8.8.1
         version: 8.8.1
-
-  components/https:
-    dependencies:
-      '@mycelium/access':
-        specifier: workspace:^
-        version: link:../access
-      '@mycelium/component':
-        specifier: workspace:^
-        version: link:../../packages/component
-      '@mycelium/compose':
-        specifier: workspace:^
-        version: link:../../packages/compose
-      '@mycelium/identity':
-        specifier: workspace:^
-        version: link:../../packages/identity
-      '@mycelium/images':
-        specifier: workspace:^
-        version: link:../../packages/images
-      '@mycelium/interface':
-        specifier: workspace:^
-        version: link:../../packages/interface
-      '@mycelium/vms':
-        specifier: workspace:^
-        version: link:../vms
-      commander:
-        specifier: ^15.1.0
-        version: 15.1.0
-      zod:
-        specifier: ^4.7.4
-        version: 4.7.4
-    devDependencies:
-      '@mycelium/simulator':
-        specifier: workspace:^
-        version: link:../../packages/simulator
-      '@mycelium/test-support':
-        specifier: workspace:^
-        version: link:../../test-support
 
   packages/identity:
     dependencies:
@@ -999,52 +1383,6 @@ importers:
         specifier: 4.7.4
         version: 4.7.4
 
-  components/lan:
-    dependencies:
-      '@mycelium/component':
-        specifier: workspace:^
-        version: link:../../packages/component
-      '@mycelium/fabric':
-        specifier: workspace:^
-        version: link:../../packages/fabric
-      '@mycelium/gateway':
-        specifier: workspace:^
-        version: link:../../packages/gateway
-      '@mycelium/identity':
-        specifier: workspace:^
-        version: link:../../packages/identity
-      '@mycelium/interface':
-        specifier: workspace:^
-        version: link:../../packages/interface
-      '@mycelium/rhizomorph':
-        specifier: workspace:^
-        version: link:../../packages/rhizomorph
-      '@mycelium/spores':
-        specifier: workspace:^
-        version: link:../../packages/spores
-      commander:
-        specifier: ^15.1.0
-        version: 15.1.0
-      zod:
-        specifier: ^4.7.4
-        version: 4.7.4
-    devDependencies:
-      '@mycelium/cni':
-        specifier: workspace:^
-        version: link:../../packages/cni
-      '@mycelium/images':
-        specifier: workspace:^
-        version: link:../../packages/images
-      '@mycelium/lease':
-        specifier: workspace:^
-        version: link:../../packages/lease
-      '@mycelium/simulator':
-        specifier: workspace:^
-        version: link:../../packages/simulator
-      '@mycelium/test-support':
-        specifier: workspace:^
-        version: link:../../test-support
-
   packages/lease:
     dependencies:
       '@mycelium/disk':
@@ -1066,91 +1404,6 @@ importers:
       fast-check:
         specifier: 5.0.1
         version: 5.0.1
-
-  components/management:
-    dependencies:
-      '@mycelium/component':
-        specifier: workspace:^
-        version: link:../../packages/component
-      '@mycelium/disk':
-        specifier: workspace:^
-        version: link:../../packages/disk
-      '@mycelium/fabric':
-        specifier: workspace:^
-        version: link:../../packages/fabric
-      '@mycelium/identity':
-        specifier: workspace:^
-        version: link:../../packages/identity
-      '@mycelium/interface':
-        specifier: workspace:^
-        version: link:../../packages/interface
-      '@mycelium/spores':
-        specifier: workspace:^
-        version: link:../../packages/spores
-      commander:
-        specifier: ^15.1.0
-        version: 15.1.0
-      zod:
-        specifier: ^4.7.4
-        version: 4.7.4
-    devDependencies:
-      '@mycelium/simulator':
-        specifier: workspace:^
-        version: link:../../packages/simulator
-      '@mycelium/test-support':
-        specifier: workspace:^
-        version: link:../../test-support
-
-  components/membership:
-    dependencies:
-      '@libp2p/crypto':
-        specifier: ^5.2.2
-        version: 5.2.2
-      '@multiformats/multiaddr':
-        specifier: ^13.0.3
-        version: 13.0.3
-      '@mycelium/component':
-        specifier: workspace:^
-        version: link:../../packages/component
-      '@mycelium/disk':
-        specifier: workspace:^
-        version: link:../../packages/disk
-      '@mycelium/fabric':
-        specifier: workspace:^
-        version: link:../../packages/fabric
-      '@mycelium/identity':
-        specifier: workspace:^
-        version: link:../../packages/identity
-      '@mycelium/interface':
-        specifier: workspace:^
-        version: link:../../packages/interface
-      '@mycelium/management':
-        specifier: workspace:^
-        version: link:../management
-      '@mycelium/setup':
-        specifier: workspace:^
-        version: link:../setup
-      commander:
-        specifier: ^15.1.0
-        version: 15.1.0
-
-  components/names:
-    dependencies:
-      '@mycelium/component':
-        specifier: workspace:^
-        version: link:../../packages/component
-      '@mycelium/interface':
-        specifier: workspace:^
-        version: link:../../packages/interface
-      '@mycelium/tasks':
-        specifier: workspace:^
-        version: link:../../packages/tasks
-      '@mycelium/vms':
-        specifier: workspace:^
-        version: link:../vms
-      zod:
-        specifier: ^4.7.4
-        version: 4.7.4
 
   packages/nbd:
     dependencies:
@@ -1315,67 +1568,6 @@ importers:
         specifier: 4.7.4
         version: 4.7.4
 
-  components/page:
-    dependencies:
-      '@mycelium/access':
-        specifier: workspace:^
-        version: link:../access
-      '@mycelium/component':
-        specifier: workspace:^
-        version: link:../../packages/component
-      '@mycelium/interface':
-        specifier: workspace:^
-        version: link:../../packages/interface
-      '@mycelium/lan':
-        specifier: workspace:^
-        version: link:../lan
-      zod:
-        specifier: ^4.7.4
-        version: 4.7.4
-    devDependencies:
-      '@mycelium/backup':
-        specifier: workspace:^
-        version: link:../../packages/backup
-      '@mycelium/compose':
-        specifier: workspace:^
-        version: link:../../packages/compose
-      '@mycelium/events':
-        specifier: workspace:^
-        version: link:../events
-      '@mycelium/management':
-        specifier: workspace:^
-        version: link:../management
-      '@mycelium/rhizomorph':
-        specifier: workspace:^
-        version: link:../../packages/rhizomorph
-      '@mycelium/simulator':
-        specifier: workspace:^
-        version: link:../../packages/simulator
-      '@mycelium/storage':
-        specifier: workspace:^
-        version: link:../../packages/storage
-      '@mycelium/test-support':
-        specifier: workspace:^
-        version: link:../../test-support
-      '@mycelium/vms':
-        specifier: workspace:^
-        version: link:../vms
-      '@novnc/novnc':
-        specifier: 1.7.0
-        version: 1.7.0
-      '@xterm/addon-fit':
-        specifier: 0.11.0
-        version: 0.11.0
-      '@xterm/xterm':
-        specifier: 6.0.0
-        version: 6.0.0
-      preact:
-        specifier: 11.3.0
-        version: 11.3.0
-      uplot:
-        specifier: 1.6.32
-        version: 1.6.32
-
   packages/places:
     dependencies:
       '@mycelium/interface':
@@ -1513,18 +1705,6 @@ importers:
         specifier: 4.7.4
         version: 4.7.4
 
-  components/setup:
-    dependencies:
-      '@mycelium/component':
-        specifier: workspace:^
-        version: link:../../packages/component
-      '@mycelium/interface':
-        specifier: workspace:^
-        version: link:../../packages/interface
-      commander:
-        specifier: ^15.1.0
-        version: 15.1.0
-
   packages/simulator:
     dependencies:
       '@mycelium/interface':
@@ -1598,34 +1778,6 @@ importers:
         specifier: 4.7.4
         version: 4.7.4
 
-  components/ssh:
-    dependencies:
-      '@mycelium/access':
-        specifier: workspace:^
-        version: link:../access
-      '@mycelium/component':
-        specifier: workspace:^
-        version: link:../../packages/component
-      '@mycelium/interface':
-        specifier: workspace:^
-        version: link:../../packages/interface
-      '@mycelium/lan':
-        specifier: workspace:^
-        version: link:../lan
-      zod:
-        specifier: ^4.7.4
-        version: 4.7.4
-    devDependencies:
-      '@mycelium/test-support':
-        specifier: workspace:^
-        version: link:../../test-support
-      '@types/ssh2':
-        specifier: ^1.15.6
-        version: 1.15.6
-      ssh2:
-        specifier: 2.0.0
-        version: 2.0.0
-
   packages/storage:
     dependencies:
       '@mycelium/disk':
@@ -1697,91 +1849,6 @@ importers:
         specifier: 4.7.4
         version: 4.7.4
 
-  components/traces:
-    dependencies:
-      '@mycelium/component':
-        specifier: workspace:^
-        version: link:../../packages/component
-      '@opentelemetry/api':
-        specifier: ^1.10.0
-        version: 1.10.0
-      '@opentelemetry/core':
-        specifier: ^3.2.0
-        version: 3.2.0(@opentelemetry/api@1.10.0)
-      '@opentelemetry/exporter-trace-otlp-http':
-        specifier: ^0.303.0
-        version: 0.303.0(@opentelemetry/api@1.10.0)
-      '@opentelemetry/resources':
-        specifier: ^3.2.0
-        version: 3.2.0(@opentelemetry/api@1.10.0)
-      '@opentelemetry/sdk-trace':
-        specifier: ^3.2.0
-        version: 3.2.0(@opentelemetry/api@1.10.0)
-      zod:
-        specifier: ^4.7.4
-        version: 4.7.4
-
-  components/vms:
-    dependencies:
-      '@mycelium/component':
-        specifier: workspace:^
-        version: link:../../packages/component
-      '@mycelium/disk':
-        specifier: workspace:^
-        version: link:../../packages/disk
-      '@mycelium/endophyte':
-        specifier: workspace:^
-        version: link:../../packages/endophyte
-      '@mycelium/fabric':
-        specifier: workspace:^
-        version: link:../../packages/fabric
-      '@mycelium/gateway':
-        specifier: workspace:^
-        version: link:../../packages/gateway
-      '@mycelium/identity':
-        specifier: workspace:^
-        version: link:../../packages/identity
-      '@mycelium/images':
-        specifier: workspace:^
-        version: link:../../packages/images
-      '@mycelium/interface':
-        specifier: workspace:^
-        version: link:../../packages/interface
-      '@mycelium/lan':
-        specifier: workspace:^
-        version: link:../lan
-      '@mycelium/ram':
-        specifier: workspace:^
-        version: link:../../packages/ram
-      '@mycelium/rhizomorph':
-        specifier: workspace:^
-        version: link:../../packages/rhizomorph
-      '@mycelium/spores':
-        specifier: workspace:^
-        version: link:../../packages/spores
-      '@mycelium/storage':
-        specifier: workspace:^
-        version: link:../../packages/storage
-      commander:
-        specifier: ^15.1.0
-        version: 15.1.0
-      zod:
-        specifier: ^4.7.4
-        version: 4.7.4
-    devDependencies:
-      '@mycelium/lease':
-        specifier: workspace:^
-        version: link:../../packages/lease
-      '@mycelium/simulator':
-        specifier: workspace:^
-        version: link:../../packages/simulator
-      '@mycelium/test-support':
-        specifier: workspace:^
-        version: link:../../test-support
-      fast-check:
-        specifier: 5.0.1
-        version: 5.0.1
-
   packages/volume:
     dependencies:
       '@mycelium/disk':
@@ -1797,49 +1864,6 @@ importers:
       fast-check:
         specifier: 5.0.1
         version: 5.0.1
-
-  components/vpn:
-    dependencies:
-      '@mycelium/access':
-        specifier: workspace:^
-        version: link:../access
-      '@mycelium/component':
-        specifier: workspace:^
-        version: link:../../packages/component
-      '@mycelium/gateway':
-        specifier: workspace:^
-        version: link:../../packages/gateway
-      '@mycelium/images':
-        specifier: workspace:^
-        version: link:../../packages/images
-      '@mycelium/interface':
-        specifier: workspace:^
-        version: link:../../packages/interface
-      '@mycelium/names':
-        specifier: workspace:^
-        version: link:../names
-      '@mycelium/vms':
-        specifier: workspace:^
-        version: link:../vms
-      commander:
-        specifier: ^15.1.0
-        version: 15.1.0
-      uqr:
-        specifier: ^0.1.3
-        version: 0.1.3
-      zod:
-        specifier: ^4.7.4
-        version: 4.7.4
-    devDependencies:
-      '@mycelium/simulator':
-        specifier: workspace:^
-        version: link:../../packages/simulator
-      '@mycelium/test-support':
-        specifier: workspace:^
-        version: link:../../test-support
-      jsqr:
-        specifier: ^1.4.0
-        version: 1.4.0
 
   scripts:
     devDependencies:

@@ -16,8 +16,8 @@ import {
   whyNotContained,
 } from '@mycelium/drills/testing'
 import { probeQemu } from '@mycelium/endophyte'
+import { VM_TTL_MS } from '@mycelium/lan/core'
 import { IS_LONG_FORM, ONLY_LONG, shortOrLong } from '@mycelium/test-support/long-form'
-import { VM_TTL_MS } from '@mycelium/vms'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { BUNDLE, NO_CACHE } from '../../packages/node/test/bundle.ts'
 

@@ -273,6 +273,18 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
       append("import { NamedStore } from '@mycelium/spores/component'\nexport { NamedStore }"),
       'no-store-from-spores',
     ],
+    [
+      'name of lan through vms',
+      shell('lan'),
+      append("import { LAN_COMMANDS } from '@mycelium/vms'\nexport { LAN_COMMANDS }"),
+      'no-former-export-of-vms',
+    ],
+    [
+      'name of lan handed on',
+      shell('reexport'),
+      append("export { OwnGateway } from '@mycelium/lan'"),
+      'no-reexport-of-lan',
+    ],
     ['former name', shell('door'), append('export interface DoorInit {}'), 'no-former-names'],
     [
       'misplaced findings',

@@ -16,6 +16,13 @@ const COLUMNS_MAX = 100
 const FORMER_WORD = '/(^door|^house|Door|House)s?([A-Z]|$)|(^|_)(DOOR|HOUSE)S?(_|$)/'
 /** The names that `@mycelium/spores/component` still exports for users of earlier releases. */
 const STORE_NAME = '/Store|Record|Codec|Holders|SealedCopies|[sS]hared?Key/'
+/** The names of other packages that `@mycelium/vms` still exports for users of earlier releases. */
+const FORMER_VMS_NAME = `/^(${[
+  'answerWith|ChannelStream|checkGuestPath|checkWay|gatewaySubnetOverlapping|GuestPathResult',
+  'internalZoneOf|isOverlapping|LAN_COMMANDS|localNamesOf|NameQuery|NamespaceRecord',
+  'NAMESPACES_PREFIX|namespaceStore|NETWORK_ADDRESS_SERVICE|NetworkAddress|NetworkAddressContext',
+  'placeOfAddress|refuseUnknownNamespace|Resolver|Usage|VM_TTL_MS|vmName|VMS_PREFIX|vmSubnetsIn',
+].join('|')})$/`
 
 function forbidLines(isForbidden: (text: string) => boolean, message: string): Rule {
   return {
@@ -116,6 +123,15 @@ const rules: Readonly<Record<string, Rule>> = {
   'no-store-from-spores': forbid(
     `ImportDeclaration[source.value="@mycelium/spores/component"] > [imported.name=${STORE_NAME}]`,
     'Import stores and shared keys from @mycelium/component/records.',
+  ),
+  'no-former-export-of-vms': forbid(
+    `ImportDeclaration[source.value=/^@mycelium.vms/] > [imported.name=${FORMER_VMS_NAME}]`,
+    'Import it from the package that declares it, which its @deprecated tag names.',
+  ),
+  'no-reexport-of-lan': forbid(
+    'ExportNamedDeclaration[source.value=/^@mycelium.lan/] > ' +
+      `ExportSpecifier[local.name!=${FORMER_VMS_NAME}]`,
+    'Let its users import it from @mycelium/lan.',
   ),
   'no-async': forbid('AwaitExpression, :function[async=true]', 'src/core/ is synchronous.'),
 }

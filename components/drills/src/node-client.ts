@@ -11,12 +11,13 @@ import {
 import { PROJECT_COMMANDS } from '@mycelium/compose/component'
 import { ENDPOINTS_COMMANDS } from '@mycelium/endpoints/component'
 import { HISTORY_COMMANDS, OVERVIEW_COMMANDS } from '@mycelium/events/component'
+import { LAN_COMMANDS } from '@mycelium/lan'
 import { PLACEMENT_COMMANDS, UPGRADE_COMMANDS } from '@mycelium/management/component'
 import { PROCESS_COMMANDS } from '@mycelium/processes/component'
 import { LINKS_COMMANDS } from '@mycelium/rhizomorph/component'
 import { PLACE_COMMANDS, primaryStatus, STATE_COMMANDS } from '@mycelium/spores/component'
 import { VOLUME_COMMANDS } from '@mycelium/storage/component'
-import { LAN_COMMANDS, VM_COMMANDS } from '@mycelium/vms'
+import { VM_COMMANDS } from '@mycelium/vms'
 
 const status: NodeCommands['status'] = NODE_COMMANDS.status
 

@@ -3,7 +3,6 @@
  *
  * @packageDocumentation
  */
-export { connectAsGuest } from '@mycelium/gateway'
 export { placeOfAddress } from './component/gateway/address-place.ts'
 export { lanDevices } from './component/devices/component.ts'
 export { edge } from './component/edge/component.ts'

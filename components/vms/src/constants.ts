@@ -1,5 +1,3 @@
-export { VMS_PREFIX } from '@mycelium/lan/core'
-
 /** What `rebalance` moves of a VM: the running guest, or one of its standbys. */
 export const VM_MOVES = ['guest', 'standby'] as const
 /** The key prefix of address reservations. Each value is the name of the VM with that address. */

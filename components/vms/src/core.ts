@@ -15,12 +15,21 @@ export {
   serviceStateOf,
   type VmProtection,
 } from './core/describe/service-state.ts'
+
+// Earlier releases exported these names of other packages.
 export {
+  /** @deprecated Import it from `@mycelium/lan/core`. */
   answerWith,
+  /** @deprecated Import it from `@mycelium/lan/core`. */
   type GuestPathResult,
+  /** @deprecated Import it from `@mycelium/lan/core`. */
   internalZoneOf,
+  /** @deprecated Import it from `@mycelium/lan/core`. */
   isOverlapping,
+  /** @deprecated Import it from `@mycelium/lan/core`. */
   localNamesOf,
+  /** @deprecated Import it from `@mycelium/lan/core`. */
   type NameQuery,
+  /** @deprecated Import it from `@mycelium/lan/core`. */
   type Resolver,
 } from '@mycelium/lan/core'

@@ -1,7 +1,7 @@
 /** A component that serves at the network's address. It names both ends, and then echoes. */
 import type { Socket } from 'node:net'
 import type { NodeContext } from '@mycelium/component'
-import type { NetworkAddressContext } from '@mycelium/vms'
+import type { NetworkAddressContext } from '@mycelium/lan'
 import * as z from 'zod'
 
 function createEcho({ networkAddress, membership }: NodeContext & NetworkAddressContext): object {

@@ -12,9 +12,9 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { askCommand } from '@mycelium/component'
 import { createWire, DrillNode, Formation } from '@mycelium/drills/testing'
+import type { NetworkAddress } from '@mycelium/lan'
 import { startDnsmasq } from '@mycelium/test-support/dnsmasq'
 import { IS_LONG_FORM, shortOrLong } from '@mycelium/test-support/long-form'
-import type { NetworkAddress } from '@mycelium/vms'
 
 type Current = ReturnType<NetworkAddress['current']>
 

@@ -1,5 +1,5 @@
 /** The check of `mycelium doctor` that says whether guests get DNS and a way out. */
-import type { GuestPathResult } from '@mycelium/vms/core'
+import type { GuestPathResult } from '@mycelium/lan/core'
 
 export interface GatewayFacts {
   readonly isRoot: boolean

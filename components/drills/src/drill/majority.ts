@@ -1,4 +1,4 @@
-import { VM_TTL_MS } from '@mycelium/vms'
+import { VM_TTL_MS } from '@mycelium/lan/core'
 import { DatabaseNetwork, PORT, type RowClient, VM } from './database-network.ts'
 import type { DrillNode } from './drill-node.ts'
 import { BOOT_MS_MAX } from './failover-options.ts'

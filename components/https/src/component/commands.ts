@@ -1,6 +1,6 @@
 /** The schemas of the commands for the domain and for certificates. */
 import { type CommandSpecs, nothing } from '@mycelium/component'
-import { VM_COMMANDS } from '@mycelium/vms'
+import { vmName } from '@mycelium/lan'
 import * as z from 'zod'
 
 export const DNS_WAIT_SECONDS_MAX = 1_200
@@ -92,7 +92,7 @@ export const HTTPS_COMMANDS = {
     access: { role: 'admin', on: { field: 'name' } },
     waitsFor: 'the certificates',
     silenceMs: 360_000,
-    input: z.lazy(() => z.object({ name: VM_COMMANDS['vm.show'].input.shape.name })),
+    input: z.lazy(() => z.object({ name: vmName })),
     output: z.lazy(() => z.object({ certificates })),
   },
 } as const satisfies CommandSpecs

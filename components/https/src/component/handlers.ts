@@ -10,7 +10,7 @@ import {
 } from '@mycelium/component'
 import { DNS_NAME, isLocalName, NAME_LENGTH_MAX } from '@mycelium/compose/component'
 import type { AbortOptions } from '@mycelium/interface'
-import type { LAN_COMMANDS } from '@mycelium/vms'
+import type { LAN_COMMANDS } from '@mycelium/lan'
 import { createAccountKey, openProvider } from '../acme.ts'
 import type { CertificateViews, Commands, DomainView } from './commands.ts'
 import type { Context } from './context.ts'

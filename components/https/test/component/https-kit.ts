@@ -11,9 +11,9 @@ import {
   PROJECTS_SERVICE,
   SiteStore,
 } from '@mycelium/compose/component'
+import { localNamesOf } from '@mycelium/lan/core'
 import { createVirtualClock } from '@mycelium/simulator'
 import { VirtualTime } from '@mycelium/test-support/virtual-time'
-import { localNamesOf } from '@mycelium/vms/core'
 import { onTestFinished } from 'vitest'
 import * as z from 'zod'
 import type { HttpsDeps } from '../../src/component/context.ts'

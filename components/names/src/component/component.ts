@@ -1,6 +1,7 @@
 import { type Component, defineComponent, STATE_SERVICE } from '@mycelium/component'
+import { VMS_PREFIX } from '@mycelium/lan/core'
 import { GUEST_GRANTS_PREFIX, TASKS_SERVICE } from '@mycelium/tasks/component'
-import { VMS_PREFIX, VMS_SERVICE } from '@mycelium/vms'
+import { VMS_SERVICE } from '@mycelium/vms'
 import { addNetwork } from './cli.ts'
 import { NETWORK_COMMANDS } from './commands.ts'
 import { NETWORKS_SERVICE } from './service.ts'

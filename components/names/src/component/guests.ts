@@ -1,7 +1,6 @@
 import type { NodeContext } from '@mycelium/component'
 import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/component/records'
-import { VMS_PREFIX } from '@mycelium/vms'
-import { internalZoneOf } from '@mycelium/vms/core'
+import { internalZoneOf, VMS_PREFIX } from '@mycelium/lan/core'
 import * as z from 'zod'
 import type { Guest } from '../core/directory.ts'
 

@@ -10,7 +10,7 @@ import {
   UsageError,
 } from '@mycelium/component'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
-import type { LAN_COMMANDS } from '@mycelium/vms'
+import type { LAN_COMMANDS } from '@mycelium/lan'
 import { NETWORKS_MAX } from '../constants.ts'
 import { freeVlan } from '../core/free-vlan.ts'
 import { addressIn, type PrivateNetwork, subnetOf } from '../core/networks.ts'

@@ -1,5 +1,5 @@
 /** Derives what a gateway answers and switches from the records of VMs and networks. */
-import type { Resolver } from '@mycelium/vms/core'
+import type { Resolver } from '@mycelium/lan/core'
 import { addressIn, hostsOf, namesSeenBy, type PrivateNetwork } from './networks.ts'
 
 /** The most addresses in one response, so that it fits into the 512 bytes of plain DNS. */

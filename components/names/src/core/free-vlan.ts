@@ -1,5 +1,5 @@
 import { parseIpv4 } from '@mycelium/interface/ipv4'
-import { isOverlapping } from '@mycelium/vms/core'
+import { isOverlapping } from '@mycelium/lan/core'
 import { subnetOf, VLANS } from './networks.ts'
 
 /** Returns the first VLAN id whose subnet overlaps none of these, such as `10.0.0.0/8`. */

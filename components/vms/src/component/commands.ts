@@ -35,21 +35,6 @@ import {
   vmPorts,
 } from '../schemas/vm-schemas.ts'
 
-export { vmName } from '@mycelium/lan'
-export { VM_TTL_MS } from '@mycelium/lan/core'
-export {
-  apartFrom,
-  DISK_MEBIBYTES_MAX,
-  restartPolicy,
-  sendMbitMax,
-  SURVIVALS,
-  UNPROTECTED_POLICIES,
-  unprotectedPolicy,
-  VERIFIED_CHECKPOINTS,
-  vmPacing,
-  vmPorts,
-} from '../schemas/vm-schemas.ts'
-
 /** True if the VM already was as the command wants it. */
 const isUnchanged = z.boolean().optional()
 

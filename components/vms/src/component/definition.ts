@@ -1,4 +1,5 @@
 /** The schema of a VM's definition in the shared state, and values derived from it. */
+import { vmName } from '@mycelium/lan'
 import { GATEWAYS_MAX, hostOf, LAN_MACS_PREFIX } from '@mycelium/lan/core'
 import * as z from 'zod'
 import { placementRules } from '@mycelium/component'
@@ -15,10 +16,9 @@ import {
   restartPolicy,
   sendMbitMax,
   unprotectedPolicy,
-  vmName,
   vmPacing,
   vmPorts,
-} from './commands.ts'
+} from '../schemas/vm-schemas.ts'
 
 /**
  * The most standbys. A lease record could list 16, but the initial copies would take all bandwidth.

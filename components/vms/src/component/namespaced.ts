@@ -1,7 +1,7 @@
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import { NamespacedRecords } from '@mycelium/component/records'
 import * as z from 'zod'
-import { VMS_PREFIX } from '../constants.ts'
+import { VMS_PREFIX } from '@mycelium/lan/core'
 import { usageOf } from '../core/quota.ts'
 
 const sized = z.object({ bytes: z.int() }).optional()

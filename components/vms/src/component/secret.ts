@@ -1,7 +1,7 @@
 /** Seals and opens the secrets in a VM's definition: its user data, and the key of its TPM. */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
 import { type SecretDeps, SharedSecret } from '@mycelium/component/records'
-import { VMS_PREFIX } from '../constants.ts'
+import { VMS_PREFIX } from '@mycelium/lan/core'
 import { type VmDefinition, withVersion } from './definition.ts'
 
 const CIPHER = 'aes-256-gcm'

@@ -14,9 +14,9 @@ import type { AbortOptions, UnixMs } from '@mycelium/interface'
 import type { Mirror } from '@mycelium/interface/mirror'
 import { withTimeout } from '@mycelium/interface/system'
 import { checkGatewayRoom } from '@mycelium/lan'
-import { hostOf, usedBy, type UsedByVms } from '@mycelium/lan/core'
+import { hostOf, usedBy, type UsedByVms, VMS_PREFIX } from '@mycelium/lan/core'
 import { SporesRecordError } from '@mycelium/spores'
-import { ADMISSION_GUARD_KEY, VMS_PREFIX } from '../constants.ts'
+import { ADMISSION_GUARD_KEY } from '../constants.ts'
 import {
   addressKeysOf,
   decodeDefinition,

@@ -18,7 +18,7 @@ import {
   SettlingLoop,
   usableGateways,
 } from '@mycelium/lan'
-import type { GatewayOffer } from '@mycelium/lan/core'
+import { type GatewayOffer, VMS_PREFIX } from '@mycelium/lan/core'
 import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'
 import type { PairStanding } from '@mycelium/spores'
 import { withLoad } from '../core/load/machine-load.ts'
@@ -28,7 +28,6 @@ import { readerDetails } from './offer/abilities.ts'
 import { bootFilesOf } from './images/boot-files.ts'
 import { UserData } from './own-loader/user-data.ts'
 import { Consoles } from './supervisor/consoles.ts'
-import { VMS_PREFIX } from '../constants.ts'
 import { afterEnd, type VmDefinition } from './definition.ts'
 import { VmStore } from './store.ts'
 import type { KnownHost } from './placement/fit-hosts.ts'

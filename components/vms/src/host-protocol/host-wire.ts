@@ -6,7 +6,7 @@
 import * as z from 'zod'
 import type { NodeId } from '@mycelium/interface'
 import { guestCpus, guestHardware } from '../schemas/hardware.ts'
-import { unprotectedPolicy, vmPacing } from '../component/commands.ts'
+import { unprotectedPolicy, vmPacing } from '../schemas/vm-schemas.ts'
 import { memoryComparison, vmBoot, vmDelay, vmPace } from '../schemas/host-figures.ts'
 import { cloudFields, deviceFields, FIRMWARES } from '../schemas/own-loader.ts'
 import { memoryClaim, memoryGrant } from '../schemas/memory.ts'

@@ -7,7 +7,7 @@ import {
   UsageError,
 } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
-import { gatewaySubnetOverlapping, type LAN_COMMANDS, vmSubnetsIn } from '@mycelium/vms'
+import { gatewaySubnetOverlapping, type LAN_COMMANDS, vmSubnetsIn } from '@mycelium/lan'
 import { DEVICES_MAX, SUBNET_DEFAULT, VPN_KEY } from '../constants.ts'
 import { freeAddressIn, isDeviceSubnet, nameServerIn, parseEndpoint } from '../core/addresses.ts'
 import { createKeyPair } from '../key-pair.ts'

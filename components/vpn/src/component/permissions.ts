@@ -3,8 +3,8 @@ import { hasRole, parseGrants } from '@mycelium/access'
 import type { Person } from '@mycelium/access/component'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
 import type { TunnelTarget } from '@mycelium/gateway'
+import type { Resolver } from '@mycelium/lan/core'
 import type { ServedGuest } from '@mycelium/vms'
-import type { Resolver } from '@mycelium/vms/core'
 
 export type Target = TunnelTarget & Pick<ServedGuest, 'names'>
 

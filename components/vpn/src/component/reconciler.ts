@@ -6,7 +6,7 @@ import {
   type VirtualIpInit,
 } from '@mycelium/gateway'
 import type { AbortOptions } from '@mycelium/interface'
-import { answerWith } from '@mycelium/vms/core'
+import { answerWith } from '@mycelium/lan/core'
 import { VPN_KEY } from '../constants.ts'
 import { nameServerIn } from '../core/addresses.ts'
 import { Sightings } from '../core/sightings.ts'

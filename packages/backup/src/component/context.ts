@@ -6,9 +6,10 @@ import {
   requireFullNode,
 } from '@mycelium/component'
 import type { ProjectsOfNode } from '@mycelium/compose/component'
+import type { LAN_COMMANDS } from '@mycelium/lan'
 import type { PrimaryState, STATE_COMMANDS } from '@mycelium/spores/component'
 import type { VOLUME_COMMANDS, VolumesOfNode } from '@mycelium/storage/component'
-import type { LAN_COMMANDS, VM_COMMANDS, VmsOfNode } from '@mycelium/vms'
+import type { VM_COMMANDS, VmsOfNode } from '@mycelium/vms'
 import type { BackupStore } from './store.ts'
 
 type Below = NodeCommands &

@@ -1,7 +1,8 @@
 /** Creates a project, a VM or a volume with the content of a snapshot or a backup. */
 import { codeOf, UsageError, withRemedy } from '@mycelium/component'
 import { describeRules, restoreRules } from '@mycelium/component/core'
-import { type DiskContent, VM_COMMANDS, type VmTemplate, whyReserved } from '@mycelium/vms'
+import { vmName } from '@mycelium/lan'
+import { type DiskContent, type VmTemplate, whyReserved } from '@mycelium/vms'
 import type { Result } from './commands.ts'
 import { VOLUME_KEY_PREFIX } from './constants.ts'
 import type { Context, Job } from './context.ts'
@@ -48,7 +49,7 @@ export async function create(
     return { kind, name, isIsolated: false, notes: ruleNotes }
   }
   const { name } = given
-  const complaint = VM_COMMANDS['vm.show'].input.safeParse({ name }).error?.issues[0]
+  const complaint = vmName.safeParse(name).error?.issues[0]
   if (complaint) throw new UsageError(`the name ${name} ${complaint.message}`)
   const refusal = role === 'copy' && whyReserved(name)
   if (refusal) throw new UsageError(refusal)

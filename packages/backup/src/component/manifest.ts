@@ -1,7 +1,8 @@
 /** What a node stores with each backup. Every later version must read these formats. */
 import { NotReadyError } from '@mycelium/component'
+import { LAN_COMMANDS } from '@mycelium/lan'
 import { VOLUME_COMMANDS } from '@mycelium/storage/component'
-import { LAN_COMMANDS, vmTemplate } from '@mycelium/vms'
+import { vmTemplate } from '@mycelium/vms'
 import * as z from 'zod'
 import { VOLUME_KEY_PREFIX } from './constants.ts'
 

@@ -9,7 +9,8 @@ import {
   LINKS_SERVICE,
   STATE_SERVICE,
 } from '@mycelium/component'
-import { NETWORK_ADDRESS_SERVICE, VMS_SERVICE } from '@mycelium/vms'
+import { NETWORK_ADDRESS_SERVICE } from '@mycelium/lan'
+import { VMS_SERVICE } from '@mycelium/vms'
 import { recoveryPathOf } from './backups/recovery-file.ts'
 import { addBridge } from './cli.ts'
 import { BRIDGE_COMMANDS } from './commands.ts'

@@ -1,6 +1,7 @@
 import type { AccessContext } from '@mycelium/access/component'
 import type { Links, NodeContext, StateService } from '@mycelium/component'
-import type { GatewayOfNode, NetworkAddressContext, VmsOfNode } from '@mycelium/vms'
+import type { NetworkAddressContext } from '@mycelium/lan'
+import type { GatewayOfNode, VmsOfNode } from '@mycelium/vms'
 import type { Stores } from './backups/peer-rpc.ts'
 import type { BridgeStore } from './store.ts'
 

@@ -5,7 +5,7 @@ import { type Links, type NodeContext, NotReadyError } from '@mycelium/component
 import { PeerChannel, type PeerChannelDeps } from '@mycelium/component/peers'
 import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
 import { unlessAborted, withTimeout } from '@mycelium/interface/system'
-import { ChannelStream } from '@mycelium/vms'
+import { ChannelStream } from '@mycelium/lan'
 import type { Report } from './holder.ts'
 
 /** A purpose is this prefix and `TYPE/BRIDGE/SUBJECT`. */

@@ -1,7 +1,8 @@
 /** Stands in for the guests of a network, their gateway, and the network's own address. */
 import type { Duplex } from 'node:stream'
 import { type Component, defineComponent } from '@mycelium/component'
-import { NETWORK_ADDRESS_SERVICE, VMS_SERVICE } from '@mycelium/vms'
+import { NETWORK_ADDRESS_SERVICE } from '@mycelium/lan'
+import { VMS_SERVICE } from '@mycelium/vms'
 import * as z from 'zod'
 import { streamPair } from '../../src/component/stream-pair.ts'
 

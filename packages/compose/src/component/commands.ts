@@ -6,6 +6,7 @@ import {
   nodeId,
   type ResultOf,
 } from '@mycelium/component'
+import { vmName } from '@mycelium/lan'
 import { VM_COMMANDS } from '@mycelium/vms'
 import * as z from 'zod'
 import {
@@ -31,7 +32,7 @@ const TEXT_LENGTH_MAX = 262_144
 const PLAIN_HTTP_HOSTS_MAX = 32
 
 /** A project has the same name as its VM. */
-const name = VM_COMMANDS['vm.show'].input.shape.name
+const name = vmName
 const lines = z.lazy(() => z.array(z.string()))
 const service = z.lazy(() =>
   z.string().regex(/^[\w.][\w.-]{0,254}$/, 'is not a valid service name'),

@@ -1,5 +1,6 @@
 import type { Caller, NodeContext, OptionsOf, ResultOf, StateService } from '@mycelium/component'
-import type { LAN_COMMANDS, VM_COMMANDS, VmsOfNode } from '@mycelium/vms'
+import type { LAN_COMMANDS } from '@mycelium/lan'
+import type { VM_COMMANDS, VmsOfNode } from '@mycelium/vms'
 import type { SiteStore } from './site-store.ts'
 import type { SharedSlots } from './shared-slots.ts'
 import type { ProjectStore } from './store.ts'

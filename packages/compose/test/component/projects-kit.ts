@@ -21,8 +21,9 @@ import { createMemoryStore } from '@mycelium/identity/testing'
 import type { Clock, FencingLease, NodeId } from '@mycelium/interface'
 import { createSystemClock } from '@mycelium/interface/system'
 import { createMemoryTransports } from '@mycelium/interface/testing'
+import { LAN_COMMANDS } from '@mycelium/lan'
 import { createPrimary, foundGroup, type Primary } from '@mycelium/spores'
-import { LAN_COMMANDS, VM_COMMANDS } from '@mycelium/vms'
+import { VM_COMMANDS } from '@mycelium/vms'
 import { afterAll, beforeAll, expect, onTestFinished, vi } from 'vitest'
 import {
   type Commands,

@@ -13,20 +13,18 @@ import {
   yesOption,
 } from '@mycelium/component/cli'
 import type { PlacementRules } from '@mycelium/component/core'
+import { vmName } from '@mycelium/lan'
+import { VM_TTL_MS } from '@mycelium/lan/core'
 import { type Command, Option } from 'commander'
 import type * as z from 'zod'
+import { type CommandOptions, type CommandResult, execute } from '../commands.ts'
 import {
-  execute,
-  type CommandOptions,
-  type CommandResult,
   DISK_MEBIBYTES_MAX,
   restartPolicy,
   SURVIVALS,
   UNPROTECTED_POLICIES,
-  VM_TTL_MS,
-  vmName,
   vmPorts,
-} from '../commands.ts'
+} from '../../schemas/vm-schemas.ts'
 import { DISK_BUSES, NETWORK_MODELS, SHUTDOWN_SECONDS } from '../../schemas/own-loader.ts'
 import type { CloudOptions } from './cloud-options.ts'
 import { warningLine } from './warning-line.ts'

@@ -1,5 +1,6 @@
 import type { AddPlainCommand } from '@mycelium/component/cli'
-import { type VM_COMMANDS, vmName } from '../commands.ts'
+import { vmName } from '@mycelium/lan'
+import type { VM_COMMANDS } from '../commands.ts'
 import { describeScrub } from '../../schemas/disk-scrub.ts'
 
 /** Adds `mycelium vm scrub`. */

@@ -1,5 +1,7 @@
 import { type AddPlainCommand, integer } from '@mycelium/component/cli'
-import { type CommandResult, VERIFIED_CHECKPOINTS, type VM_COMMANDS, vmName } from '../commands.ts'
+import { vmName } from '@mycelium/lan'
+import type { CommandResult, VM_COMMANDS } from '../commands.ts'
+import { VERIFIED_CHECKPOINTS } from '../../schemas/vm-schemas.ts'
 
 /** Adds `mycelium vm verify`. */
 export function addVerify(add: AddPlainCommand<typeof VM_COMMANDS>): void {

@@ -17,14 +17,10 @@ import {
   yesOption,
 } from '@mycelium/component/cli'
 import { describeRules, type PlacementRules } from '@mycelium/component/core'
+import { vmName } from '@mycelium/lan'
 import { type Command, Option } from 'commander'
-import {
-  type CommandResult,
-  DISK_MEBIBYTES_MAX,
-  execute,
-  VM_COMMANDS,
-  vmName,
-} from '../commands.ts'
+import { type CommandResult, execute, VM_COMMANDS } from '../commands.ts'
+import { DISK_MEBIBYTES_MAX } from '../../schemas/vm-schemas.ts'
 import { DISK_BUSES, NETWORK_MODELS } from '../../schemas/own-loader.ts'
 import { addScreen } from './screen/cli.ts'
 import { maxDelayOption } from './max-delay-option.ts'

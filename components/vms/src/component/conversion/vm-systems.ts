@@ -1,5 +1,5 @@
 import { NotReadyError } from '@mycelium/component'
-import { type ConverterDeps, fetchOnReachedHosts } from '../conversion/converter.ts'
+import { type ConverterDeps, fetchOnReachedHosts } from './converter.ts'
 import { vmChange } from '../handlers/change.ts'
 import { definitionOf } from '../handlers/lifecycle.ts'
 import type { VmSystems } from '../vms-of-node.ts'

@@ -1,6 +1,6 @@
 import type { CommandSpecs } from '@mycelium/component'
 import * as z from 'zod'
-import { vmName } from '../commands.ts'
+import { vmName } from '@mycelium/lan'
 import { costSlots, costSummary } from '../../schemas/costs.ts'
 
 export const COST_COMMANDS = {

@@ -1,6 +1,6 @@
 import type { InputOf, ResultOf } from '@mycelium/component'
 import { SLOT_MS } from '../../core/costs/cost-history.ts'
-import { definitionOf } from '../handlers/lifecycle.ts'
+import { definitionOf } from './lifecycle.ts'
 import type { VmManager } from '../vm-manager.ts'
 import type { COST_COMMANDS } from '../costs/commands.ts'
 import type { CostRecorder } from '../costs/recorder.ts'

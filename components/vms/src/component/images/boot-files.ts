@@ -1,7 +1,7 @@
 /** The images that a VM has besides the one that it was made from. */
 import type { BootImage } from '@mycelium/images'
 import type { VmDefinition } from '../definition.ts'
-import type { ImageRef } from '../images/image-manager.ts'
+import type { ImageRef } from './image-manager.ts'
 
 export type ExtraImages = Pick<VmDefinition, 'firmwareImage' | 'cdromImage'>
 

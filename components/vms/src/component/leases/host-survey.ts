@@ -4,7 +4,7 @@ import { hostsThatCanEnd } from '@mycelium/endophyte'
 import type { LeaseView, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import * as z from 'zod'
-import { vmViewOf } from '../leases/vm-view.ts'
+import { vmViewOf } from './vm-view.ts'
 
 const POLL_INTERVAL_MS = 100
 

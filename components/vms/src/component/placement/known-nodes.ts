@@ -5,8 +5,8 @@ import { gatewaysIn, POLL_INTERVAL_MS } from '@mycelium/lan'
 import type { GatewayOffer } from '@mycelium/lan/core'
 import type { VmDefinition } from '../definition.ts'
 import { imagesOf } from '../images/boot-files.ts'
-import type { KnownHost } from '../placement/fit-hosts.ts'
-import type { HostsOptions, Placement, VmToPlace } from '../placement/placement.ts'
+import type { KnownHost } from './fit-hosts.ts'
+import type { HostsOptions, Placement, VmToPlace } from './placement.ts'
 import type { VmManagerDeps } from '../context.ts'
 
 /** How long the offer of a newly started gateway or host may take to become known. */

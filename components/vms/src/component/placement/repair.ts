@@ -5,7 +5,7 @@ import { GATEWAYS_MAX } from '@mycelium/lan/core'
 import { isUnsettled } from '../../core/disks/conversion.ts'
 import { readmitted } from '../../core/disks/older-copies.ts'
 import type { VmDefinition } from '../definition.ts'
-import { withExtraHost } from '../placement/extra-host.ts'
+import { withExtraHost } from './extra-host.ts'
 import type { Holding } from '../leases/host-survey.ts'
 import { stateOf, type VmView } from '../leases/vm-view.ts'
 

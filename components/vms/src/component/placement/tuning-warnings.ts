@@ -1,6 +1,6 @@
 import { toDo } from '@mycelium/interface/errors'
 import type { VmDefinition } from '../definition.ts'
-import type { KnownHost } from '../placement/fit-hosts.ts'
+import type { KnownHost } from './fit-hosts.ts'
 
 /** Returns what these hosts of a VM do not give of its tuning, with remedies. */
 export function tuningWarnings(

@@ -1,6 +1,6 @@
 import { type CommandSpecs, nothing } from '@mycelium/component'
 import * as z from 'zod'
-import { vmName } from '../commands.ts'
+import { vmName } from '@mycelium/lan'
 
 /**
  * The command that streams RFB, as `relay` defines. It waits until the VM runs, and ends when the

@@ -13,7 +13,7 @@ import { type VmDefinition, volumeNameOf } from '../definition.ts'
 import { FINDINGS } from '../findings.ts'
 import { definitionOf } from '../handlers/lifecycle.ts'
 import { describeScrub, type DiskScrub, diskScrub, isClean } from '../../schemas/disk-scrub.ts'
-import { askCopy, type CopyRpcDeps } from '../snapshots/peer-rpc.ts'
+import { askCopy, type CopyRpcDeps } from './peer-rpc.ts'
 
 const DAY_MS = 86_400_000
 const POLL_MS = 60_000

@@ -2,7 +2,7 @@
 import { PeerRequest, type PeerRequestDeps } from '@mycelium/component/peers'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import * as z from 'zod'
-import { vmName } from '../commands.ts'
+import { vmName } from '@mycelium/lan'
 import { standbysIn } from '../describe/describe-vm.ts'
 import type { LocalHosts } from '../supervisor/local-hosts.ts'
 import type { VmView } from '../leases/vm-view.ts'

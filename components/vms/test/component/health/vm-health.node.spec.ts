@@ -10,11 +10,10 @@ import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { VmDefinition } from '../../../src/component/definition.ts'
 import { diskOf } from '../../../src/component/disks/disk-folders.ts'
-import { OUTDATED_MS } from '../../../src/component/health/disk-check.ts'
+import { DiskCheck, OUTDATED_MS } from '../../../src/component/health/disk-check.ts'
 import { REPAIRED_SHOWN_MS } from '../../../src/component/health/recent-fault.ts'
 import { CHECK_MS, VmHealth } from '../../../src/component/health/vm-health.ts'
 import type { HostState } from '../../../src/host-protocol/host-wire.ts'
-import { DiskCheck } from '../../../src/component/health/disk-check.ts'
 import { someVm } from '../../some-vm.ts'
 
 const [A, B] = ['a', 'b'] as NodeId[] as [NodeId, NodeId]

@@ -5,7 +5,7 @@ import { type Links, type NodeContext, NotReadyError } from '@mycelium/component
 import { PeerChannel, PeerRequest } from '@mycelium/component/peers'
 import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
 import { advisedOf, messageOf } from '@mycelium/interface/errors'
-import { ChannelStream } from '@mycelium/vms'
+import { ChannelStream } from '@mycelium/lan'
 import * as z from 'zod'
 import { label } from '../commands.ts'
 import type { BridgeStore } from '../store.ts'

@@ -11,7 +11,7 @@ import {
   UsageError,
 } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
-import { internalZoneOf } from '@mycelium/vms/core'
+import { internalZoneOf } from '@mycelium/lan/core'
 import { formatBridgeAddress } from '../../addresses.ts'
 import type { BridgeOffer } from '../../wire.ts'
 import { parseAddress } from '../addresses.ts'

@@ -1,7 +1,7 @@
 /** What a deploy sets outside the project's disk. Snapshots and backups store it with the disk. */
 import type { AbortOptions } from '@mycelium/interface'
+import { LAN_COMMANDS } from '@mycelium/lan'
 import { attachment } from '@mycelium/names'
-import { LAN_COMMANDS } from '@mycelium/vms'
 import * as z from 'zod'
 import type { ProjectFingerprint } from '../../engine/apply/fingerprint.ts'
 import type { Context } from '../context.ts'

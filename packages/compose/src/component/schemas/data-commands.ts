@@ -1,12 +1,11 @@
 /** The schemas of the commands for a project's files, volumes and passwords. */
 import type { CommandSpecs } from '@mycelium/component'
-import { VM_COMMANDS } from '@mycelium/vms'
+import { vmName as name } from '@mycelium/lan'
 import * as z from 'zod'
 
 /** The maximum length of a path, as in Linux. */
 const PATH_LENGTH_MAX = 4_096
 
-const name = VM_COMMANDS['vm.show'].input.shape.name
 const owner = z.lazy(() =>
   z.string().regex(/^[\w.][\w.-]{0,254}$/, 'is not a valid name of a service or a volume'),
 )

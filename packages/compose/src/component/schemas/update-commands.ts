@@ -1,11 +1,10 @@
 /** The schemas of the commands that check for updates and schedule them. */
 import type { CommandSpecs } from '@mycelium/component'
-import { VM_COMMANDS } from '@mycelium/vms'
+import { vmName as name } from '@mycelium/lan'
 import * as z from 'zod'
 import { UPDATED_PARTS } from '../../constants.ts'
 import { wantedWindow } from './updates.ts'
 
-const name = VM_COMMANDS['vm.show'].input.shape.name
 const part = z.lazy(() => z.enum(UPDATED_PARTS))
 const scheduled = z.lazy(() =>
   z.object({

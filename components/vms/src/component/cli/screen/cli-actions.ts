@@ -16,7 +16,8 @@ import {
   writeNewFile,
 } from '@mycelium/component/cli'
 import { messageOf } from '@mycelium/interface/errors'
-import { execute, vmName } from '../../commands.ts'
+import { vmName } from '@mycelium/lan'
+import { execute } from '../../commands.ts'
 import type { ScreenTarget } from './follow-screen.ts'
 import { checkHasScreen } from '../../screen/no-screen.ts'
 import { takeScreenshot } from './screenshot.ts'

@@ -8,7 +8,7 @@ import {
   readPassword,
 } from '@mycelium/component/cli'
 import { decodeYaml } from '@mycelium/component/yaml'
-import { vmName } from '@mycelium/vms/cli'
+import { vmName } from '@mycelium/lan'
 import {
   defaultNameOf,
   parseRepositoryUrl,

@@ -9,7 +9,7 @@ import {
   rulesIn,
 } from '@mycelium/component/cli'
 import { decodeYaml } from '@mycelium/component/yaml'
-import { vmName } from '@mycelium/vms/cli'
+import { vmName } from '@mycelium/lan'
 import type { ProjectSource } from '../../../core/model/project-source.ts'
 import { findingLine } from '../../../core/model/outline.ts'
 import { ProjectRefusedError } from '../../../errors.ts'
