@@ -13,7 +13,7 @@ import type { FinalCheckpoint } from './checkpoint/checkpoint-loop.ts'
 import type { DiskScrubResult } from './disk/disk-scrub.ts'
 import type { DiskSnapshots } from './disk/disk-snapshots.ts'
 import { GuestEndedError, NotInSyncError, NotMovedError } from './errors.ts'
-import { giveBack } from './lease/give-back.ts'
+import { giveBack } from './lease/release-lease.ts'
 import type {
   ActiveMemory,
   EndophyteEvents,
@@ -26,7 +26,7 @@ import type {
 } from './host-types.ts'
 import type { Machine } from './machine/machine.ts'
 import type { Heirs } from './machine/machine.ts'
-import { regain } from './standby/regain.ts'
+import { regain } from './active/regain.ts'
 
 /** The host's dependencies without the machine, which a factory supplies. */
 export type VmHostDeps = Omit<EndophyteHostDeps, 'machine'>

@@ -11,7 +11,7 @@ import {
   type CopyInput,
   type DiskOperation,
   type DiskResult,
-} from '../src/core/copy.ts'
+} from '../src/core/replica.ts'
 import {
   type Change,
   DAMAGED,

@@ -5,7 +5,7 @@
  */
 export { readBootId } from './embedded/boot-id.ts'
 export { CHUNK_BYTES, chunksOf, groupChunks, readChunks, sumOfChunk } from './chunks.ts'
-export type { OpenBlocks } from './replica/copy-folder.ts'
+export type { OpenBlocks } from './replica/replica-folder.ts'
 export type { DiskMap, Refusal } from './core/disk-history/disk-map.ts'
 export type { DiskWrite } from './core/disk-history/disk-write.ts'
 export type { Range } from './core/messages.ts'

@@ -2,7 +2,7 @@
 import type { CheckpointName, Clock, FencingEpoch, MonotonicMs, NodeId } from '@mycelium/interface'
 import { holdsAll, type LastLease } from '../../src/core/disk/disk-state.ts'
 import { bootRecords, isLasting, type KnownLease } from '../../src/core/lease/lease-request.ts'
-import { RegainCore, type RegainEffect } from '../../src/core/standby/regain.ts'
+import { RegainCore, type RegainEffect } from '../../src/core/active/regain.ts'
 import type { StandbyConfig } from '../../src/core/standby/standby-steps.ts'
 import { decodeVmRecord, type VmRecord } from '../../src/core/vm-record.ts'
 import { Active } from './active.ts'

@@ -12,7 +12,7 @@ import type { DiskScrubResult } from '../disk/disk-scrub.ts'
 import type { DiskSource } from '../disk/disk-source.ts'
 import { CheckpointLoop, type FinalCheckpoint } from '../checkpoint/checkpoint-loop.ts'
 import { DiskError, GuestEndedError, QmpLostError } from '../errors.ts'
-import { giveBack, handOver } from '../lease/give-back.ts'
+import { giveBack, handOver } from '../lease/release-lease.ts'
 import type {
   EndophyteEvents,
   EndophyteStats,
@@ -28,7 +28,7 @@ import { StandbyLinks } from './standby-links.ts'
 import type { TakenOver } from '../standby/standby.ts'
 import { startPrimary } from '../checkpoint/start-primary.ts'
 import { StatusLines } from '../status-lines.ts'
-import { describeTracker } from '../checkpoint/tiers.ts'
+import { describeTracker } from '../checkpoint/tracker-tiers.ts'
 import { watchFaults } from '../watch-faults.ts'
 
 export interface ActiveDeps {

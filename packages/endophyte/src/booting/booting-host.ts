@@ -15,8 +15,8 @@ import {
   type VmRecord,
 } from '../core/vm-record.ts'
 import { DiskError, GuestEndedError, NotMovedError, VmLeaseLostError } from '../errors.ts'
-import { giveBack } from '../lease/give-back.ts'
-import type { GuardedMachines } from '../machine/guarded-machines.ts'
+import { giveBack } from '../lease/release-lease.ts'
+import type { GuardedMachines } from '../machine/machine-factory.ts'
 import type { ActiveMemory } from '../host-types.ts'
 import type { Heirs, UnreplicatedMachine } from '../machine/machine.ts'
 import { forwardFrames } from '../checkpoint/forward-frames.ts'

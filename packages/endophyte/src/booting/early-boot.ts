@@ -1,6 +1,6 @@
 import { messageOf } from '@mycelium/interface/errors'
 import { BootOverlap, type OverlapInput } from '../core/booting/boot-overlap.ts'
-import type { GuardedMachines } from '../machine/guarded-machines.ts'
+import type { GuardedMachines } from '../machine/machine-factory.ts'
 import { EarlyGuest } from './early-guest.ts'
 import { pauseLeadMsOf } from './lease-gate.ts'
 import type { AttachedDisk, BootingEvents, BootingHostDeps } from './types.ts'

@@ -1,5 +1,5 @@
 import { messageOf } from '@mycelium/interface/errors'
-import type { GuardedMachines } from '../machine/guarded-machines.ts'
+import type { GuardedMachines } from '../machine/machine-factory.ts'
 import type { UnreplicatedMachine } from '../machine/machine.ts'
 import { DiskProxy } from './disk-proxy.ts'
 import { HELD_OUTPUT_MAX } from './lease-gate.ts'

@@ -5,7 +5,7 @@ import type { DeviceState } from '../core/checkpoint/state-difference.ts'
 import { QemuPausedError } from '../errors.ts'
 import type { EpochReport } from '../host-types.ts'
 import type { Machine, StoppedState } from '../machine/machine.ts'
-import { comparesContent } from './tiers.ts'
+import { comparesContent } from './tracker-tiers.ts'
 
 /** The number of pages that can be copied while QEMU saves its device state. */
 const PAUSE_PAGES_MAX = 1_024

@@ -27,7 +27,7 @@ import type { Machine, Throttleable } from '../machine/machine.ts'
 import type { OutputCommit } from './output-commit.ts'
 import { sleep } from '../sleep.ts'
 import type { StatusLines } from '../status-lines.ts'
-import { comparesContent } from './tiers.ts'
+import { comparesContent } from './tracker-tiers.ts'
 
 /** The longest interval while a guest gives memory back. */
 const RELEASE_MS = 2_000

@@ -33,7 +33,7 @@ import {
 import { withFlashFilter } from '../disk/flash-filter.ts'
 import { HoleLog } from './hole-log.ts'
 import type { Heirs, UnreplicatedMachine, Machine, MachineEvents, StoppedState } from './machine.ts'
-import { Preload } from './preload.ts'
+import { Preload } from './shim.ts'
 import { MachineTpm } from './machine-tpm.ts'
 import { QemuBalloon } from '../qemu/balloon.ts'
 import { HangCheck } from '../qemu/hang-check.ts'

@@ -8,7 +8,7 @@ import {
 } from '@mycelium/ram'
 import { createGuardedMachine, type GuestFiles } from '../machine/guarded-machine.ts'
 import type { Machine } from '../machine/machine.ts'
-import { SHIM_QEMU_MAJOR_MAX } from '../machine/preload.ts'
+import { SHIM_QEMU_MAJOR_MAX } from '../machine/shim.ts'
 import type { QemuProbe } from '../qemu/probe.ts'
 
 /** The result of {@link probeTiers}. */

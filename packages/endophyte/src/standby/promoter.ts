@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import type { NodeId } from '@mycelium/interface'
 import type { HeldLease } from '@mycelium/lease'
-import { giveBack } from '../lease/give-back.ts'
+import { giveBack } from '../lease/release-lease.ts'
 import type { VmConfig } from '../host-types.ts'
 import {
   endReplication,

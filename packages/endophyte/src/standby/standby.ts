@@ -12,7 +12,7 @@ import { applyStateChanges, decodeFullState } from '../core/checkpoint/state-att
 import type { DeviceState } from '../core/checkpoint/state-difference.ts'
 import type { DiskReplica } from '../disk/disk-replica.ts'
 import { GuestEndedError, OtherMachineError, StateError } from '../errors.ts'
-import { giveBack } from '../lease/give-back.ts'
+import { giveBack } from '../lease/release-lease.ts'
 import type {
   EndophyteEvents,
   HeldLeases,

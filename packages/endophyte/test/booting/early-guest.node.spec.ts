@@ -9,7 +9,7 @@ import { HELD_OUTPUT_MAX } from '../../src/booting/lease-gate.ts'
 import type { BootingHostDeps } from '../../src/booting/types.ts'
 import { WAIT_TTLS } from '../../src/core/booting/boot-overlap.ts'
 import { encodeVmRecord } from '../../src/core/vm-record.ts'
-import type { GuardedMachines } from '../../src/machine/guarded-machines.ts'
+import type { GuardedMachines } from '../../src/machine/machine-factory.ts'
 import type { MachineEvents } from '../../src/machine/machine.ts'
 import { segmentOf } from '../segments.ts'
 

@@ -11,7 +11,7 @@ import { dirname, join } from 'node:path'
 import { prepareGuestImage } from '@mycelium/images'
 import { createRegion, shimPath } from '@mycelium/ram'
 import { findGuard } from '../../src/machine/guard.ts'
-import { GuardedMachines } from '../../src/machine/guarded-machines.ts'
+import { GuardedMachines } from '../../src/machine/machine-factory.ts'
 import { probeQemu } from '../../src/index.ts'
 
 const { kernelPath, initrdPath } = await prepareGuestImage()

@@ -41,7 +41,7 @@ const NUMBERED = {
   'process-snapshot': 'processes/src/program/snapshot-format.ts',
   'project-record': 'compose/src/component/store.ts',
   'raft-log': 'raft/src/core/file-headers.ts',
-  'replica-header': 'storage/src/replica/copy-folder.ts',
+  'replica-header': 'storage/src/replica/replica-folder.ts',
   'sealed-secret': 'identity/src/sealed.ts',
   'share-record': 'compose/src/component/shares/store.ts',
   'signed-archive': 'component/src/signed/manifest.ts',

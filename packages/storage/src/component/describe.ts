@@ -1,6 +1,11 @@
 import type { Workload } from '@mycelium/component'
 import { advise, type Advised, advisedOf } from '@mycelium/interface/errors'
-import { type CheckedCopy, type CheckedRecord, fallbacksOf, isAnswering } from '../core/findings.ts'
+import {
+  type CheckedCopy,
+  type CheckedRecord,
+  fallbacksOf,
+  isAnswering,
+} from '../core/replica-presence.ts'
 import type { WaitReason } from '../core/owner/owner-state.ts'
 import { type CopyState, isInSync } from '../core/record.ts'
 import type { PeerResponse } from './peer-rpc.ts'

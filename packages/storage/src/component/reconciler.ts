@@ -1,7 +1,7 @@
 import { type HeavyJob, ReconcileLoop } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import { unlessAborted } from '@mycelium/interface/system'
-import { type CheckedCopy, type CheckedRecord, isAnswering } from '../core/findings.ts'
+import { type CheckedCopy, type CheckedRecord, isAnswering } from '../core/replica-presence.ts'
 import { MEASURED_MAX, orderToMeasure } from '../core/placement/placement.ts'
 import {
   isShortOfNodes,

@@ -13,7 +13,7 @@ import type { ConnectionFailures } from '@mycelium/interface/net'
 import { CHANNELS, LANES, LEASES } from '../argument-shapes.ts'
 import { readBootId } from './boot-id.ts'
 import { SLOW_MS } from '../constants.ts'
-import type { OpenBlocks } from '../replica/copy-folder.ts'
+import type { OpenBlocks } from '../replica/replica-folder.ts'
 import type { DataPathChoice, LanesInit } from '../data-path.ts'
 import { WORD } from '../wire.ts'
 

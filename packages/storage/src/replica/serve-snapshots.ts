@@ -2,7 +2,7 @@
 import { type Logger, VolumeClosedError, VolumeCorruptError } from '@mycelium/interface'
 import { SnapshotNotFoundError, type SnapshotVolume } from '@mycelium/volume'
 import { CHUNK_BYTES } from '../chunks.ts'
-import type { CopyFolder } from './copy-folder.ts'
+import type { CopyFolder } from './replica-folder.ts'
 import { DONE, faultOf, type Range, type Reply, type SnapshotRequest } from '../core/messages.ts'
 
 /** How often a request is tried while owners that come and go close the files under it. */

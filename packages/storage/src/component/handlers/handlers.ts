@@ -20,7 +20,7 @@ import {
   refuseMoving,
   refuseUnfilled,
   signalOf,
-} from '../access.ts'
+} from '../preconditions.ts'
 import { type EngineName, scrubResult, VOLUME_COMMANDS, type VolumeView } from '../commands.ts'
 import { idsOf, type VolumeDefinition, withRules } from '../definitions/definition.ts'
 import type { HandlersDeps } from '../deps.ts'

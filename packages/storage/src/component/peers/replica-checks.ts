@@ -1,6 +1,6 @@
 import type { Clock, NodeId } from '@mycelium/interface'
 import { pause, within } from '@mycelium/interface/system'
-import { type CheckedRecord, type CopyPresence, withFindings } from '../../core/findings.ts'
+import { type CheckedRecord, type CopyPresence, withFindings } from '../../core/replica-presence.ts'
 import { copyOn, type CopyRecord, isInSync, type VolumeRecord } from '../../core/record.ts'
 import { copyName } from '../../data-path.ts'
 import type { PeerRpc } from '../peer-rpc.ts'

@@ -13,7 +13,7 @@ import {
   type ReplicaShortfall,
 } from '../../core/placement/what-if.ts'
 import { StorageNotFoundError } from '../../errors.ts'
-import { asAuthority, signalOf } from '../access.ts'
+import { asAuthority, signalOf } from '../preconditions.ts'
 import type { VolumeDefinition } from '../definitions/definition.ts'
 import type { HandlersDeps } from '../deps.ts'
 import { guestNameOf } from '../definitions/guest-name.ts'

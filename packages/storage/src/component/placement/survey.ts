@@ -1,7 +1,7 @@
 /** Reads all volumes and measures all nodes, for `capacity` and `rebalance`. */
 import { isTestCopy } from '@mycelium/component/core'
 import type { NodeId } from '@mycelium/interface'
-import { type CheckedRecord, isAnswering } from '../../core/findings.ts'
+import { type CheckedRecord, isAnswering } from '../../core/replica-presence.ts'
 import { MEASURED_MAX } from '../../core/placement/placement.ts'
 import type { KnownNode } from '../../core/placement/plan-volume.ts'
 import { copyOn } from '../../core/record.ts'

@@ -7,7 +7,7 @@ import {
   type CheckedRecord,
   fallbacksOf,
   isAnswering,
-} from '../../core/findings.ts'
+} from '../../core/replica-presence.ts'
 import { encodeRecord, isInSync } from '../../core/record.ts'
 import type { NodeEngine } from '../engines/node-engine.ts'
 import { giveUp } from '../../leases/volume-leases.ts'

@@ -1,6 +1,6 @@
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { inspectCopy, setAside } from '../../replica/copy-folder.ts'
+import { inspectCopy, setAside } from '../../replica/replica-folder.ts'
 import { isRestoredSince } from '../../core/generation.ts'
 import { isLeftBehind } from '../../core/placement/plan-volume.ts'
 import { isCopyName } from '../../data-path.ts'

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { createSystemRandom } from '@mycelium/interface/system'
 import { openFileVolume } from '@mycelium/volume'
 import { expect, it, onTestFinished } from 'vitest'
-import { CopyFolder } from '../../src/replica/copy-folder.ts'
+import { CopyFolder } from '../../src/replica/replica-folder.ts'
 
 it('keeps its dirty-region marks when their two files are wiped one after the other', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'copy-'))

@@ -1,7 +1,7 @@
 import { createMemoryChannelPair } from '@mycelium/interface/testing'
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it } from 'vitest'
-import { abortWhenMissed } from '../../src/active/link-patience.ts'
+import { abortWhenMissed } from '../../src/active/link-outages.ts'
 
 const GRACE_MS = 1_000
 

@@ -9,7 +9,7 @@ import {
 } from './guarded-machine.ts'
 import type { Machine, UnreplicatedMachine } from './machine.ts'
 import { PinnedFile } from '../pinned-file.ts'
-import { pinnedShim } from './preload.ts'
+import { pinnedShim } from './shim.ts'
 
 /**
  * Creates the successive machines of one VM on this host. It keeps the guest's files open until it

@@ -24,7 +24,7 @@ import {
 } from '@mycelium/volume'
 import { CHUNK_BYTES, readChunk, sumOfChunk } from '../chunks.ts'
 import { abandonedIn } from '../core/accept-loss.ts'
-import type { CopyHeader, DiskOperation, DiskResult } from '../core/copy.ts'
+import type { CopyHeader, DiskOperation, DiskResult } from '../core/replica.ts'
 import { REGION_BYTES } from '../core/disk-history/disk-history.ts'
 import { DiskMap } from '../core/disk-history/disk-map.ts'
 import type { DiskWrite } from '../core/disk-history/disk-write.ts'

@@ -1,6 +1,6 @@
 import type { NodeId } from '@mycelium/interface'
 import { expect, it } from 'vitest'
-import { RegainCore, type RegainEffect } from '../../../src/core/standby/regain.ts'
+import { RegainCore, type RegainEffect } from '../../../src/core/active/regain.ts'
 import type { VmRecord } from '../../../src/core/vm-record.ts'
 
 const A = 'a' as NodeId

@@ -1,9 +1,9 @@
 import type { Clock, FencingEpoch } from '@mycelium/interface'
 import type { HeldLease } from '@mycelium/lease'
-import { RegainCore } from '../core/standby/regain.ts'
+import { RegainCore } from '../core/active/regain.ts'
 import type { HeldLeases, VmConfig } from '../host-types.ts'
 import { runLeaseOperation } from '../lease/lease-operations.ts'
-import type { TakenOver } from './standby.ts'
+import type { TakenOver } from '../standby/standby.ts'
 
 /**
  * Waits, after a handover or the loss of the lease, until the guest runs elsewhere or must resume
