@@ -201,15 +201,15 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'a captured state is looked at later',
     seed: 6,
-    file: 'core/driver.ts',
-    right: 'this.snapshots.measured(startEagerly(this.#machine.capture()))',
-    wrong: 'this.snapshots.measured(this.#machine.capture())',
+    file: 'core/snapshots.ts',
+    right: 'this.#measured(startEagerly(machine.capture()))',
+    wrong: 'this.#measured(machine.capture())',
   },
   {
     name: 'a snapshot is sent under the name of an older one',
     seed: 3,
-    file: 'core/driver.ts',
-    right: 'const snapshot = { id: this.#applied, membership: this.#membership, data: NO_DATA }',
+    file: 'core/snapshots.ts',
+    right: 'const snapshot = { id, membership, data: NO_DATA }',
     wrong: 'const snapshot = { ...message.snapshot, data: NO_DATA }',
   },
   {
@@ -246,9 +246,10 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'a member passes over an entry that others apply',
     seed: 2,
-    file: 'core/driver.ts',
+    file: 'core/applier.ts',
     right: 'const result = entry.data.byteLength > 0 ?',
-    wrong: 'const result = entry.data.byteLength > 0 && (this.#node.id !== "b" || index % 7 > 0) ?',
+    wrong:
+      'const result = entry.data.byteLength > 0 && (this.#deps.node.id !== "b" || index % 7 > 0) ?',
   },
   {
     name: 'a leader whose disk hangs does not hand over',

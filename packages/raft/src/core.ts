@@ -5,7 +5,8 @@
  * @packageDocumentation
  */
 export { ByteReader, ByteWriter, type TextBounds, UINT64_MAX, utf8Length } from './core/bytes.ts'
-export { type DriverDeps, RaftDriver } from './core/driver.ts'
+export type { DriverDeps } from './core/driver-ports.ts'
+export { RaftDriver } from './core/driver.ts'
 export { successorOf } from './core/successor.ts'
 export { durableEnd } from './core/witness-relay.ts'
 export type {

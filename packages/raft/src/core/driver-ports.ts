@@ -1,8 +1,11 @@
 /** The interfaces between a {@link RaftDriver} and the code that runs it. */
-import type { MonotonicMs } from '@mycelium/interface'
+import type { MonotonicMs, Random } from '@mycelium/interface'
 import type { MembershipChangeError, ProposalDroppedError } from '../errors.ts'
 import type { LogRecord } from '../wire.ts'
 import type { RaftInit } from './config.ts'
+import type { MemoryStorage } from './memory-storage.ts'
+import type { RawNode } from './raw-node.ts'
+import type { StateMachine } from './state-machine.ts'
 import type {
   Entry,
   EntryId,
@@ -14,6 +17,17 @@ import type {
   SoftState,
   Term,
 } from './types.ts'
+
+export interface DriverDeps<Result> {
+  /** The Raft node. It must use the same `storage`, and nothing else may drive it. */
+  readonly node: RawNode
+  /** The in-memory copy of the durable log, which the driver keeps up to date. */
+  readonly storage: MemoryStorage
+  /** The state machine, in its initial state. */
+  readonly machine: StateMachine<Result>
+  readonly random: Random
+  readonly ports: DriverPorts<Result>
+}
 
 /** The outcome of a proposal. */
 export type ProposalOutcome<Result> =

@@ -1,14 +1,15 @@
 /**
- * The logic that every user of a {@link RawNode} needs: ticks, processing each `Ready` in order,
- * applying entries, reads and snapshots. The simulation and real members share it. It uses no
- * promises, timers or clocks: `now` is an argument, and I/O goes through callbacks.
+ * The loop that every user of a {@link RawNode} needs: it feeds the node its inputs, and processes
+ * each `Ready` in order. The simulation and real members share it. It uses no promises, timers or
+ * clocks: `now` is an argument, and I/O goes through callbacks.
  */
-import type { MonotonicMs, Random } from '@mycelium/interface'
-import { InvariantError, MembershipChangeError, ProposalDroppedError } from '../errors.ts'
-import { startEagerly } from './eager-parts.ts'
+import type { MonotonicMs } from '@mycelium/interface'
+import { InvariantError, ProposalDroppedError } from '../errors.ts'
+import { Applier } from './applier.ts'
 import { CommitNotices } from './commit-notices.ts'
 import { DiskWatch } from './disk-watch.ts'
 import type {
+  DriverDeps,
   DriverInit,
   DriverPorts,
   DriverState,
@@ -17,38 +18,23 @@ import type {
 } from './driver-ports.ts'
 import { Failover } from './failover.ts'
 import type { MemoryStorage } from './memory-storage.ts'
-import { ticksToDeliver } from './missed-ticks.ts'
 import { Outgoing } from './outgoing.ts'
 import { ProposalQueue } from './proposal-queue.ts'
 import { isFromLeader } from './raft.ts'
 import type { RaftStatus, RawNode } from './raw-node.ts'
 import { RUN_ID_BYTES, ReadRounds } from './read-rounds.ts'
-import { SnapshotPolicy } from './snapshot-policy.ts'
-import type { StateMachine } from './state-machine.ts'
+import { Snapshots } from './snapshots.ts'
+import { Ticker } from './ticker.ts'
 import type {
-  Entry,
   EntryId,
-  LogIndex,
   Membership,
   MembershipChange,
   Message,
-  MessageOf,
   Proposal,
   RaftId,
   Ready,
 } from './types.ts'
 import { WriteQueue } from './write-queue.ts'
-
-export interface DriverDeps<Result> {
-  /** The Raft node. It must use the same `storage`, and nothing else may drive it. */
-  readonly node: RawNode
-  /** The in-memory copy of the durable log, which the driver keeps up to date. */
-  readonly storage: MemoryStorage
-  /** The state machine, in its initial state. */
-  readonly machine: StateMachine<Result>
-  readonly random: Random
-  readonly ports: DriverPorts<Result>
-}
 
 /** The maximum number of `Ready` batches in one flush. Exceeding it indicates a bug. */
 const ROUNDS_MAX = 10_000
@@ -68,35 +54,19 @@ const ROUNDS_MAX = 10_000
 export class RaftDriver<Result> {
   readonly #node: RawNode
   readonly #storage: MemoryStorage
-  readonly #machine: StateMachine<Result>
   readonly #ports: DriverPorts<Result>
-  readonly #tickMs: MonotonicMs
-  readonly #sharesWakeUps: boolean
-  readonly #applyCountMax: number
   readonly #outgoing: Outgoing
   readonly notices: CommitNotices = new CommitNotices()
   readonly #proposals: ProposalQueue<Result>
   readonly #reads: ReadRounds
   /** @hidden */
-  readonly snapshots: SnapshotPolicy
+  readonly snapshots: Snapshots
   readonly #failover: Failover
   readonly #writes: WriteQueue
   readonly #disk: DiskWatch
-  readonly #startMs: MonotonicMs
-  /** The number of ticks due since the start, including skipped ones. */
-  #ticks = 0
-  /** The tick at which a leader's append, snapshot or heartbeat last arrived. */
-  #ledAt = 0
-  #now: MonotonicMs
+  readonly #ticker: Ticker
+  readonly #applier: Applier<Result>
   #state: DriverState
-  /** The batches of committed entries to apply, oldest first, and the position in the first. */
-  readonly #committed: (readonly Entry[])[] = []
-  #committedAt = 0
-  #applied: EntryId
-  #membership: Membership
-  /** The snapshot that is being saved. */
-  #saving: { readonly id: EntryId; readonly membership: Membership; isDone: boolean } | undefined
-  #keepFrom: LogIndex = 0
   #isEnded = false
 
   /**
@@ -106,7 +76,7 @@ export class RaftDriver<Result> {
    */
   constructor(deps: DriverDeps<Result>, now: MonotonicMs, init: DriverInit = {}) {
     const { node, storage, machine, random, ports } = deps
-    const { tickMs = 100, applyCountMax = 512, proposalsMax = 65_536 } = init
+    const { tickMs = 100, applyCountMax = 512, proposalsMax = 65_536, sharesWakeUps = false } = init
     for (const [name, value] of Object.entries({ tickMs, applyCountMax, proposalsMax })) {
       if (!Number.isSafeInteger(value) || value < 1) {
         throw new RangeError(`${name} must be an integer of at least 1, got ${value}`)
@@ -114,14 +84,8 @@ export class RaftDriver<Result> {
     }
     this.#node = node
     this.#storage = storage
-    this.#machine = machine
     this.#ports = ports
-    this.#tickMs = tickMs
-    // Two ticks at once must not look like a pause of the process.
-    this.#sharesWakeUps = init.sharesWakeUps === true && ticksToDeliver(2, node.config).awake === 2
-    this.#applyCountMax = applyCountMax
-    this.#startMs = now
-    this.#now = now
+    this.#ticker = new Ticker(node, now, { tickMs, sharesWakeUps })
     const { appendBytesMax, electionTicks, heartbeatTicks } = node.config
     this.#outgoing = new Outgoing(appendBytesMax)
     this.#proposals = new ProposalQueue(node, proposalsMax)
@@ -130,14 +94,15 @@ export class RaftDriver<Result> {
     this.#failover = new Failover(own, heartbeatTicks * tickMs)
     this.#writes = new WriteQueue(ports)
     this.#disk = new DiskWatch(node)
-    const snapshot = storage.snapshot()
-    this.snapshots = new SnapshotPolicy(init, snapshot?.data.byteLength ?? 0)
-    this.#applied = snapshot?.id ?? { term: 0, index: 0 }
-    this.#membership = storage.membership
+    this.snapshots = new Snapshots(deps, init)
     const { role, leader, term } = node
     this.#state = { role, leader, term }
-    if (snapshot !== undefined) machine.restore(snapshot.data, snapshot.id)
-    storage.releaseData()
+    const parts = { snapshots: this.snapshots, proposals: this.#proposals }
+    const writeCommit = (): void => this.writeCommit()
+    this.#applier = new Applier(
+      { node, storage, machine, ports, ...parts, writeCommit },
+      applyCountMax,
+    )
   }
 
   get id(): RaftId {
@@ -146,12 +111,12 @@ export class RaftDriver<Result> {
 
   /** The last entry applied to the state machine. */
   get applied(): EntryId {
-    return this.#applied
+    return this.#applier.applied
   }
 
   /** The membership in effect at {@link applied}. */
   get membership(): Membership {
-    return this.#membership
+    return this.#applier.membership
   }
 
   get state(): DriverState {
@@ -164,43 +129,36 @@ export class RaftDriver<Result> {
 
   /** True while a record or snapshot is being written. */
   get isWriting(): boolean {
-    return !this.#writes.isEmpty || this.#saving !== undefined
+    return !this.#writes.isEmpty || this.snapshots.isSaving
   }
 
   /** True while committed entries wait to be applied. */
   get isApplying(): boolean {
-    return this.#committed.length > 0
+    return this.#applier.hasWork
   }
 
   // ---- time
 
   /** True while the next tick needs no timer: see `DriverInit.sharesWakeUps`. */
   get skipsTimer(): boolean {
-    if (!this.#sharesWakeUps || this.#ledAt !== this.#ticks) return false
-    return this.#node.role === 'follower' && this.#node.leader !== undefined
+    return this.#ticker.skipsTimer
   }
 
   /** The time at which the driver must run next if no input arrives. */
   get nextDeadline(): MonotonicMs {
-    const tickAt = this.#startMs + (this.#ticks + (this.skipsTimer ? 2 : 1)) * this.#tickMs
-    return Math.min(tickAt, this.#failover.at ?? Infinity, this.notices.at)
+    return Math.min(this.#ticker.nextAt, this.#failover.at ?? Infinity, this.notices.at)
   }
 
   /** Delivers the elapsed ticks. This precedes every input, which matters after a process pause. */
   advanceTo(now: MonotonicMs): void {
-    this.#now = Math.max(now, this.#now)
-    const due = Math.floor((this.#now - this.#startMs) / this.#tickMs)
-    const elapsed = due - this.#ticks
-    const { count, awake } = ticksToDeliver(elapsed, this.#node.config)
-    // A pause loses ticks, but not the one that a timer could have delivered before it.
-    const skipped = count < elapsed && this.skipsTimer ? 1 : 0
-    this.#ticks = due
-    for (let tick = 0; tick < count + skipped; tick++) {
+    const { count, awake } = this.#ticker.advanceTo(now)
+    for (let tick = 0; tick < count; tick++) {
       if (tick < awake && this.#writes.isWaiting) this.#disk.waited()
       this.#node.tick()
     }
     // A candidate does not campaign again, because that would discard the votes in flight.
-    if (this.#failover.isDue(this.#now) && this.#node.role !== 'candidate') this.#node.campaign()
+    if (this.#failover.isDue(this.#ticker.now) && this.#node.role !== 'candidate')
+      this.#node.campaign()
   }
 
   // ---- inputs
@@ -208,7 +166,7 @@ export class RaftDriver<Result> {
   step(messages: readonly Message[], now: MonotonicMs): void {
     this.advanceTo(now)
     for (const message of messages) this.#node.step(message)
-    if (messages.some(isFromLeader)) this.#ledAt = this.#ticks
+    if (messages.some(isFromLeader)) this.#ticker.heardLeader()
     if (this.#node.takeGivenWay()) this.#failover.yielded(now)
   }
 
@@ -275,7 +233,7 @@ export class RaftDriver<Result> {
     if (!preVote || !checkQuorum || reads === 'lease') return
     if (node.leader !== id || node.role !== 'follower') return
     node.forgetLeader()
-    this.#failover.lost(this.id, id, this.#membership, this.#now)
+    this.#failover.lost(this.id, id, this.membership, this.#ticker.now)
   }
 
   /**
@@ -301,17 +259,17 @@ export class RaftDriver<Result> {
   /** Executes all pending work, except applying entries. */
   flush(now: MonotonicMs): void {
     this.advanceTo(now)
-    this.#finishSaving()
+    this.snapshots.finishSaving()
     this.#finishWrites()
     this.#proposals.submitBatch()
     this.#pump()
     for (const [to, all] of this.#outgoing.take()) {
-      const messages = this.notices.pass(to, all, this.#now)
+      const messages = this.notices.pass(to, all, this.#ticker.now)
       if (messages.length > 0) this.#ports.send(to, messages)
     }
-    for (const notice of this.notices.take(this.#now)) this.#ports.send(notice.to, [notice])
+    for (const notice of this.notices.take(this.#ticker.now)) this.#ports.send(notice.to, [notice])
     // Settle the confirmed reads whose index is already applied.
-    this.#reads.applied(this.#applied.index)
+    this.#reads.applied(this.applied.index)
     if (this.#isRemoved()) this.#reads.drop()
   }
 
@@ -321,8 +279,8 @@ export class RaftDriver<Result> {
    */
   #isRemoved(): boolean {
     const { role, config } = this.#node
-    if (role === 'leader' || this.#ticks - this.#ledAt < config.electionTicks) return false
-    const { voters, votersOutgoing, learners } = this.#membership
+    if (role === 'leader' || this.#ticker.ticksSinceLeader < config.electionTicks) return false
+    const { voters, votersOutgoing, learners } = this.membership
     return voters.length > 0 && ![...voters, ...votersOutgoing, ...learners].includes(this.id)
   }
 
@@ -335,7 +293,7 @@ export class RaftDriver<Result> {
       const ready = this.#node.ready()
       for (const message of ready.messages) this.#emit(message)
       for (const state of ready.readStates) this.#reads.answered(state)
-      if (this.#node.config.isAsync) this.#commit(ready)
+      if (this.#node.config.isAsync) this.#applier.add(ready.committed)
       this.#writes.add(ready)
       this.#finishWrites()
     }
@@ -343,7 +301,7 @@ export class RaftDriver<Result> {
 
   #beginRead(): void {
     if (this.#node.leader === undefined) return
-    const context = this.#reads.begin(this.#ticks)
+    const context = this.#reads.begin(this.#ticker.ticks)
     if (context !== undefined) this.#node.readIndex(context)
   }
 
@@ -363,19 +321,12 @@ export class RaftDriver<Result> {
 
   #emit(message: Message): void {
     if (message.type !== 'snapshot') return this.#outgoing.add(message)
-    if (!this.#ports.keepsNoState?.(message.to)) return this.#sendSnapshot(message)
+    if (!this.#ports.keepsNoState?.(message.to)) {
+      return this.snapshots.send(message, this.applied, this.membership)
+    }
     this.#outgoing.add(message)
     // Reporting it as lost makes the leader resend it if no response arrives.
     this.#node.reportSnapshot(message.to, 'lost')
-  }
-
-  /** Sends the live state, which is at least as new as any snapshot on disk and needs no read. */
-  #sendSnapshot(message: MessageOf<'snapshot'>): void {
-    const snapshot = { id: this.#applied, membership: this.#membership, data: NO_DATA }
-    if (snapshot.id.index < message.snapshot.id.index) {
-      throw new InvariantError(`applied ${snapshot.id.index} is behind the snapshot`)
-    }
-    this.#ports.sendSnapshot({ ...message, snapshot }, startEagerly(this.#machine.capture()))
   }
 
   #finishWrites(): void {
@@ -388,111 +339,19 @@ export class RaftDriver<Result> {
   #persisted(ready: Ready): void {
     const { isAsync } = this.#node.config
     this.#storage.persist(ready)
-    if (ready.snapshot !== undefined) {
-      const { id, membership, data } = ready.snapshot
-      this.#machine.restore(data, id)
-      this.#storage.releaseData()
-      this.#applied = id
-      this.snapshots.begun(data.byteLength)
-      this.#ports.restored(id)
-      this.#switch(membership)
-    }
+    if (ready.snapshot !== undefined) this.#applier.restore(ready.snapshot)
     if (isAsync) this.#node.persisted(ready.number)
     for (const message of ready.afterPersist) this.#emit(message)
     if (isAsync) return
-    if (ready.committed.length > 0) this.#commit(ready)
+    if (ready.committed.length > 0) this.#applier.add(ready.committed)
     else this.#node.advance()
   }
-
-  #commit({ committed }: Ready): void {
-    if (committed.length > 0) this.#committed.push(committed)
-  }
-
-  #switch(membership: Membership): void {
-    this.#membership = membership
-    this.#ports.membershipChanged(membership, this.#applied.index)
-  }
-
-  // ---- applying
 
   /** Applies a batch of committed entries. `flush` must follow. */
   apply(now: MonotonicMs): void {
     this.advanceTo(now)
-    const { isAsync } = this.#node.config
-    for (let count = isAsync ? this.#applyCountMax : Infinity; count > 0; count--) {
-      const entry = this.#committed[0]?.[this.#committedAt]
-      if (entry === undefined) break
-      this.#applyOne(entry)
-      this.#committedAt++
-      if (this.#committedAt < (this.#committed[0]?.length ?? 0)) continue
-      this.#committed.shift()
-      this.#committedAt = 0
-      // Entries superseded by a snapshot are reported too, to release their byte budget.
-      if (isAsync) this.#node.applied(entry.index)
-      else this.#node.advance()
-    }
-    if (isAsync) this.#node.applied(this.#applied.index)
-    this.#reads.applied(this.#applied.index)
-    this.#saveIfDue()
-  }
-
-  #applyOne(entry: Entry): void {
-    const { term, index } = entry
-    if (index <= this.#applied.index) return // A snapshot already includes it.
-    if (index !== this.#applied.index + 1) throw new InvariantError(`${index} is out of order`)
-    if (entry.kind === 'change') return this.#applyChange(entry)
-    const result = entry.data.byteLength > 0 ? this.#machine.apply(entry) : undefined
-    this.#applied = { term, index }
-    this.snapshots.applied(entry)
-    this.#ports.applied(entry, result)
-    this.#proposals.applied(entry, result)
-  }
-
-  /** Applies a membership change. All members skip a change that has become invalid. */
-  #applyChange(entry: Entry & { readonly kind: 'change' }): void {
-    const { term, index } = entry
-    let refusal: MembershipChangeError | undefined
-    let membership: Membership | undefined
-    try {
-      membership = this.#node.applyChange(entry)
-    } catch (error) {
-      if (!(error instanceof MembershipChangeError)) throw error
-      refusal = error
-    }
-    this.#applied = { term, index }
-    this.snapshots.applied(entry)
-    this.#ports.applied(entry, undefined)
-    if (membership !== undefined) this.#switch(membership)
-    // Otherwise a restart would use the previous voters, which may be gone for good.
-    this.writeCommit()
-    this.#proposals.applied(entry, undefined, refusal)
-  }
-
-  // ---- snapshots
-
-  #saveIfDue(): void {
-    if (this.#saving !== undefined || !this.snapshots.isDue) return
-    // An entry may be applied before it is durable: without `isAsync`, or at a leader.
-    const id = this.#applied
-    if (this.#storage.lastIndex < id.index) return
-    const saving = { id, membership: this.#membership, isDone: false }
-    this.#saving = saving
-    this.#keepFrom = this.snapshots.keepFrom(this.#storage, id.index)
-    this.snapshots.begun()
-    const parts = this.snapshots.measured(startEagerly(this.#machine.capture()))
-    const { membership } = saving
-    this.#ports.saveSnapshot({ id, membership, parts }, this.#keepFrom, () => {
-      saving.isDone = true
-    })
-  }
-
-  #finishSaving(): void {
-    if (!this.#saving?.isDone) return
-    const { id, membership } = this.#saving
-    this.#saving = undefined
-    this.#storage.keep({ id, membership, data: NO_DATA })
-    this.#storage.compact(this.#keepFrom - 1)
+    this.#applier.applyBatch()
+    this.#reads.applied(this.applied.index)
+    this.snapshots.saveIfDue(this.applied, this.membership)
   }
 }
-
-const NO_DATA = new Uint8Array()

@@ -150,7 +150,7 @@ const STALL_BUGS: readonly KnownBug[] = [
   {
     name: 'a leader steps down after a short pause of both machines',
     seed: 2,
-    file: 'raft/src/core/missed-ticks.ts',
+    file: 'raft/src/core/ticker.ts',
     right: 'const SHORT_PAUSE_ELECTIONS = 2',
     wrong: 'const SHORT_PAUSE_ELECTIONS = 0',
   },
