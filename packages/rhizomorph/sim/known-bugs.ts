@@ -13,6 +13,7 @@ export interface KnownBug {
   readonly seed: number
 }
 
+const LIFECYCLE = 'core/session-lifecycle.ts'
 const SESSION = 'core/session.ts'
 const ENDS = 'core/session-ends.ts'
 const LINKS = 'core/link-set.ts'
@@ -24,15 +25,15 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'what was under way over a lost link is not sent again',
     seed: 2,
-    file: SESSION,
-    right: 'for (const fragment of link.underWay()) this.#lanes.lost(fragment)',
+    file: LIFECYCLE,
+    right: 'for (const fragment of link.underWay()) lanes.lost(fragment)',
     wrong: '',
   },
   {
     name: 'what was under way over a link that stands still is not moved',
     seed: 2,
-    file: SESSION,
-    right: 'for (const fragment of link.stall()) this.#lanes.lost(fragment)',
+    file: LIFECYCLE,
+    right: 'for (const fragment of link.stall()) this.#parts.lanes.lost(fragment)',
     wrong: 'link.stall()',
   },
   {
@@ -53,7 +54,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
     name: 'progress of a link is not counted',
     seed: 2,
     file: SESSION,
-    right: 'for (const fragment of link.arrived(frame.linkBytes, now, this.#delayMs > 0))',
+    right: 'for (const fragment of link.arrived(frame.linkBytes, now, this.#links.delayMs > 0))',
     wrong: 'for (const fragment of [])',
   },
   {

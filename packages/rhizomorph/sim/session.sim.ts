@@ -58,7 +58,7 @@ export function simulate(seed: number): SimulationResult {
     // A fork leaves the other random choices of a seed as they are.
     const delayMs =
       random.fork(`${role} delays long`).below(4) === 0 ? 800 : ACKNOWLEDGMENT_DELAY_MS
-    session.acknowledgmentDelayMs = random.fork(`${role} delays`).below(2) === 0 ? delayMs : 0
+    session.setAcknowledgmentDelay(random.fork(`${role} delays`).below(2) === 0 ? delayMs : 0)
     return new SimEnd(world, user.name, session, {
       effect: (effect) => {
         user.on(effect)

@@ -235,7 +235,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
     const delays = [ACKNOWLEDGMENT_DELAY_MS, ACKNOWLEDGMENT_DELAY_MS_MAX] as const
     checkRealRange('acknowledgmentDelayMs', delayMs, delays)
     if (this.#consumer.state === 'none') {
-      this.#session.acknowledgmentDelayMs = options?.mayDelayAcknowledgments ? delayMs : 0
+      this.#session.setAcknowledgmentDelay(options?.mayDelayAcknowledgments ? delayMs : 0)
     }
     return this.#consumer.claim(options?.signal)
   }

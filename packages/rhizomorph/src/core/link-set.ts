@@ -17,6 +17,8 @@ export interface LinkSetInit {
 
 /** The links of a session by number, oldest first, both ready and connecting. */
 export class LinkSet {
+  /** How long the user allows acknowledgments to be delayed. */
+  acknowledgmentDelayMs = 0
   readonly #init: LinkSetInit
   readonly #paths: SessionPaths
   readonly #history = new PathHistory()
@@ -62,6 +64,11 @@ export class LinkSet {
     return rttMs === Infinity
       ? { heardAt }
       : { heardAt, rttMs, rttLeastMs: Math.min(rttLeastMs, rttMs) }
+  }
+
+  /** With several links, the peer would take a delay for a slow link, and send the data again. */
+  get delayMs(): number {
+    return this.#ready.length === 1 ? this.acknowledgmentDelayMs : 0
   }
 
   get all(): readonly SessionLink[] {
@@ -176,12 +183,12 @@ export class LinkSet {
   }
 
   /** Returns the time of the next timeout, ping or connection attempt. */
-  deadline(mayConnect: boolean, acknowledgmentDelayMs: number): MonotonicMs {
+  deadline(mayConnect: boolean): MonotonicMs {
     const { role } = this.#init
     let at = mayConnect ? this.#paths.nextAttemptAt(this.#busy) : Infinity
     for (const link of this.#links.values()) {
       if (link.phase === 'ready') {
-        const stallsAt = link.stallsAt(this.hasOther(link), acknowledgmentDelayMs)
+        const stallsAt = link.stallsAt(this.hasOther(link), this.delayMs)
         const givenUpAt = Math.min(link.silentAt(this.#init), link.failsAt ?? Infinity)
         at = Math.min(at, link.pingAt, givenUpAt, stallsAt ?? Infinity)
         at = Math.min(at, link.acknowledgeAt ?? Infinity)

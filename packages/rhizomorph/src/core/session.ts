@@ -1,11 +1,13 @@
-import type { BulkStats, BulkPriority, MonotonicMs } from '@mycelium/interface'
+import type { BulkStats, MonotonicMs } from '@mycelium/interface'
 import { LinkSender } from './link-sender.ts'
 import { LinkSet } from './link-set.ts'
 import { SessionEnds } from './session-ends.ts'
 import type { SessionConfig, SessionDeps } from './session-config.ts'
 import { SessionLanes } from './session-lanes.ts'
+import { SessionLifecycle } from './session-lifecycle.ts'
+import { SessionMessages } from './session-messages.ts'
 import type { SessionLink } from './session-link.ts'
-import { type LossReason, SessionPaths } from './session-paths.ts'
+import { SessionPaths } from './session-paths.ts'
 import { SessionReports } from './session-reports.ts'
 import type {
   DataPiece,
@@ -14,17 +16,12 @@ import type {
   LinkReport,
   OutgoingMessage,
   ReceivedFrame,
-  RefusalReason,
   SessionEffect,
-  SessionEnd,
-  SessionFrame,
   SessionInput,
   SessionLimits,
-  SessionState,
 } from './session-types.ts'
 import { SessionViolation } from './session-violation.ts'
 
-type InputOf<Type> = SessionInput<never> & { readonly type: Type }
 type FinalFrame = Pick<LinkFrame<never>, 'link' | 'frame'>
 
 /**
@@ -41,40 +38,44 @@ type FinalFrame = Pick<LinkFrame<never>, 'link' | 'frame'>
  * duplicated on another link. Each link's window stays close to its bandwidth-delay product.
  */
 export class Session<Message extends OutgoingMessage> {
-  readonly #config: SessionConfig
   readonly #lanes: SessionLanes<Message>
   readonly #paths: SessionPaths
+  readonly #links: LinkSet
   readonly #sender: LinkSender<Message>
   readonly #ends = new SessionEnds()
-  #limits: SessionLimits
-  #phase: 'opening' | 'live' | 'over' = 'opening'
-  #effects: SessionEffect<Message>[] = []
-  readonly #links: LinkSet
-  #suspendedAt: MonotonicMs | undefined
   readonly #reports: SessionReports<Message>
+  readonly #messages: SessionMessages<Message>
+  readonly #lifecycle: SessionLifecycle<Message>
+  /** The effects of the current step, to which the parts add. */
+  readonly #effects: SessionEffect<Message>[] = []
   /** The final frames to send after the session has ended. */
   #finals: FinalFrame[] = []
-  /** See `BulkReceiveOptions`, or 0 for none. The peer is assumed to have the same. */
-  acknowledgmentDelayMs = 0
 
   constructor(deps: SessionDeps, config: SessionConfig) {
-    this.#config = config
-    this.#limits = config
-    this.#lanes = new SessionLanes({ ...config, allocate: deps.allocate })
-    this.#paths = new SessionPaths(deps.random, config)
-    this.#links = new LinkSet(config, this.#paths)
-    this.#sender = new LinkSender({ ...config, lanes: this.#lanes })
-    this.#reports = new SessionReports({
-      links: this.#links,
-      lanes: this.#lanes,
-      ends: this.#ends,
-      greeting: (link, state) => this.#greeting(link, state),
-    })
+    const [ends, effects] = [this.#ends, this.#effects]
+    const lanes = (this.#lanes = new SessionLanes({ ...config, allocate: deps.allocate }))
+    const paths = (this.#paths = new SessionPaths(deps.random, config))
+    const links = (this.#links = new LinkSet(config, paths))
+    const sender = (this.#sender = new LinkSender({ ...config, lanes }))
+    const messages = (this.#messages = new SessionMessages(lanes, ends, effects))
+    const reports = (this.#reports = new SessionReports({
+      links,
+      lanes,
+      ends,
+      greeting: (link, state) => this.#lifecycle.greeting(link, state),
+    }))
+    const parts = { config, paths, links, sender, lanes, reports, messages, effects }
+    this.#lifecycle = new SessionLifecycle(parts)
+  }
+
+  /** See `BulkReceiveOptions`, or 0 for none. The peer is assumed to have the same. */
+  setAcknowledgmentDelay(ms: number): void {
+    this.#links.acknowledgmentDelayMs = ms
   }
 
   /** The negotiated limits, or this end's own before `opened`. */
   get limits(): SessionLimits {
-    return this.#limits
+    return this.#lifecycle.limits
   }
 
   get waitingCount(): number {
@@ -82,7 +83,7 @@ export class Session<Message extends OutgoingMessage> {
   }
 
   get linkUp(): boolean {
-    return this.#phase === 'live' && this.#links.ready.length > 0
+    return this.#lifecycle.phase === 'live' && this.#links.ready.length > 0
   }
 
   /** The counts of accepted and acknowledged messages, per class. */
@@ -114,8 +115,8 @@ export class Session<Message extends OutgoingMessage> {
     paths: readonly { readonly weight?: number | undefined }[] = [],
   ): SessionEffect<Message>[] {
     paths.forEach(({ weight }, path) => this.#paths.add(path, weight))
-    this.#connectDue(now)
-    return this.#takeEffects()
+    this.#lifecycle.connectDue(now)
+    return this.#effects.splice(0)
   }
 
   /**
@@ -130,17 +131,14 @@ export class Session<Message extends OutgoingMessage> {
       this.#handle(input, now)
     } catch (error) {
       if (!(error instanceof SessionViolation) || !('link' in input)) throw error
-      this.#dropLink(input.link, `the peer broke the protocol: it ${error.message}`, now)
+      this.#lifecycle.dropLink(input.link, `the peer broke the protocol: it ${error.message}`, now)
     }
-    return this.#takeEffects()
+    return this.#effects.splice(0)
   }
 
   /** When the next `tick` can change anything. */
   nextDeadline(): MonotonicMs | undefined {
-    if (this.#phase === 'over') return undefined
-    const lostAt = (this.#suspendedAt ?? Infinity) + this.#config.graceMs
-    const at = Math.min(lostAt, this.#links.deadline(this.#phase === 'live', this.#delayMs))
-    return at === Infinity ? undefined : at
+    return this.#lifecycle.nextDeadline()
   }
 
   /**
@@ -151,7 +149,7 @@ export class Session<Message extends OutgoingMessage> {
    * it, even if the message is released first.
    */
   poll(now: MonotonicMs, canTake: (link: number) => boolean): LinkFrame<Message> | undefined {
-    if (this.#phase === 'over') return this.#finals.shift()
+    if (this.#lifecycle.phase === 'over') return this.#finals.shift()
     const hasRoom = (link: SessionLink): boolean => canTake(link.number) && link.hasRoom
     const next =
       this.#reports.next(now, canTake) ?? this.#sender.next(this.#links.carrying, hasRoom, now)
@@ -159,55 +157,42 @@ export class Session<Message extends OutgoingMessage> {
     return next
   }
 
-  /** With several links, the peer would take a delay for a slow link, and send the data again. */
-  get #delayMs(): number {
-    return this.#links.ready.length === 1 ? this.acknowledgmentDelayMs : 0
-  }
-
-  #takeEffects(): SessionEffect<Message>[] {
-    return this.#effects.splice(0)
-  }
-
   #handle(input: SessionInput<Message>, now: MonotonicMs): void {
-    if (this.#phase === 'over') {
-      if (input.type === 'send') this.#effects.push({ type: 'rejected', message: input.message })
+    if (this.#lifecycle.phase === 'over') {
+      if (input.type === 'send') this.#messages.reject(input.message)
       return
     }
     switch (input.type) {
       case 'send':
-        return this.#send(input.message)
+        return this.#messages.send(input.message)
       case 'withdraw':
-        if (this.#lanes.withdraw(input.message)) {
-          this.#effects.push({ type: 'rejected', message: input.message })
-          this.#acceptWaiting()
-        }
-        return
+        return this.#messages.withdraw(input.message)
       case 'consumed':
         // Otherwise the credit goes with the next acknowledgment.
         this.#reports.owesState ||= this.#lanes.mayBlockPeer(input.priority)
         return this.#lanes.consumed(input.priority, input.bytes)
       case 'end':
         this.#ends.end()
-        return this.#rejectWaiting()
+        return this.#messages.rejectWaiting()
       case 'close':
         this.#ends.close()
-        return this.#rejectWaiting()
+        return this.#messages.rejectWaiting()
       case 'abort':
         const frame = { type: 'abort' } as const
         this.#finals = this.#links.ready.map(({ number: link }) => ({ link, frame }))
-        return this.#finish({ by: 'abort' })
+        return this.#lifecycle.finish({ by: 'abort' })
       case 'path-added':
         this.#paths.add(input.path, input.weight)
         this.#links.pathChanged(input.path)
-        return this.#connectDue(now)
+        return this.#lifecycle.connectDue(now)
       case 'path-removed':
         return this.#paths.remove(input.path)
       case 'connected':
-        return this.#connected(input, now)
+        return this.#lifecycle.connected(input, now)
       case 'attached':
-        return this.#attached(input, now)
+        return this.#lifecycle.attached(input, now)
       case 'disconnected':
-        return this.#linkLost(input.link, input, now)
+        return this.#lifecycle.linkLost(input.link, input, now)
       case 'frame': {
         const link = this.#links.get(input.link)
         if (link !== undefined) this.#frame(link, input.frame, now)
@@ -216,185 +201,21 @@ export class Session<Message extends OutgoingMessage> {
       case 'idle-keep-alive':
         return this.#links.setIdle(input.ms, now)
       case 'tick':
-        return this.#tick(now)
+        return this.#lifecycle.tick(now)
     }
   }
-
-  // ---- the user's side
-
-  #send(message: Message): void {
-    if (this.#ends.isClosed) {
-      this.#effects.push({ type: 'rejected', message })
-      return
-    }
-    this.#lanes.push(message)
-    this.#acceptWaiting()
-  }
-
-  #acceptWaiting(): void {
-    for (const message of this.#lanes.accept()) this.#effects.push({ type: 'accepted', message })
-  }
-
-  #rejectWaiting(): void {
-    for (const message of this.#lanes.takeWaiting()) {
-      this.#effects.push({ type: 'rejected', message })
-    }
-  }
-
-  #finish(end: SessionEnd): void {
-    this.#phase = 'over'
-    // A loss during a fully acknowledged close is a clean end: the peer may have got the `close`.
-    const isDone = end.by === 'loss' && this.#ends.isClosing && this.#lanes.allAcknowledged
-    const how = isDone ? ({ by: 'local' } as const) : end
-    this.#effects.push({ type: 'over', end: how, unreleased: this.#lanes.takeAccepted() })
-    this.#rejectWaiting()
-  }
-
-  // ---- links
-
-  #connectDue(now: MonotonicMs): void {
-    for (const { number: link, path } of this.#links.connectDue(now)) {
-      this.#effects.push({ type: 'connect', link, path })
-    }
-  }
-
-  #connected(
-    { link: number, rank, isRankShared = false }: InputOf<'connected'>,
-    now: MonotonicMs,
-  ): void {
-    const link = this.#links.get(number)
-    if (link === undefined) {
-      this.#effects.push({ type: 'disconnect', link: number, why: 'it came too late' })
-      return
-    }
-    link.phase = 'greeting'
-    link.rank = rank
-    link.isRankShared = isRankShared
-    link.owesGreeting = true
-    link.heard(now)
-  }
-
-  #attached(
-    { link: number, path, attempt, rank, state }: InputOf<'attached'>,
-    now: MonotonicMs,
-  ): void {
-    if (!this.#links.isNewest(path, attempt)) {
-      const why = 'a newer connection came before it'
-      this.#effects.push({ type: 'disconnect', link: number, why })
-      return
-    }
-    const link = this.#links.add(number, path, now)
-    link.rank = rank
-    link.owesGreeting = true
-    this.#linkReady(link, state, now)
-    // Drop the old link only now, so that the session is never without one.
-    const older = this.#links.ready.filter((other) => other.path === path && other !== link)
-    for (const other of older) this.#dropLink(other.number, 'a newer connection came', now)
-  }
-
-  /** Marks a link as ready. `state` is what the peer has received so far. */
-  #linkReady(link: SessionLink, state: SessionState, now: MonotonicMs): void {
-    this.#links.up(link, now)
-    this.#reports.repeat()
-    if (this.#phase === 'opening') {
-      this.#phase = 'live'
-      this.#effects.push({ type: 'opened' })
-    }
-    this.#effects.push({ type: 'link-up', link: link.number, path: link.path })
-    if (this.#suspendedAt !== undefined) {
-      this.#effects.push({ type: 'resumed', gapMs: now - this.#suspendedAt })
-      this.#suspendedAt = undefined
-    }
-    this.#takeState(state)
-  }
-
-  #dropLink(number: number, why: string, now: MonotonicMs): void {
-    const link = this.#links.get(number)
-    if (link === undefined) return
-    this.#effects.push({ type: 'disconnect', link: number, why })
-    this.#linkLost(number, { why }, now, link.heardAt)
-  }
-
-  #linkLost(number: number, loss: LossReason, now: MonotonicMs, heardAt = now): void {
-    const link = this.#links.get(number)
-    if (link === undefined) return
-    this.#sender.forget(number)
-    const { wasUp, isLast } = this.#links.down(link, loss, now)
-    if (this.#phase === 'opening') {
-      if (this.#links.size === 0) this.#finish({ by: 'loss', why: loss.why })
-      return
-    }
-    if (wasUp) {
-      for (const fragment of link.underWay()) this.#lanes.lost(fragment)
-      this.#reports.repeat()
-      this.#effects.push({ type: 'link-down', link: number, path: link.path, why: loss.why })
-    }
-    if (wasUp && isLast) {
-      this.#suspendedAt = now
-      this.#effects.push({ type: 'suspended', since: heardAt })
-    }
-    const isOver = this.#suspendedAt !== undefined && this.#paths.isPeerGone
-    if (isOver) return this.#finish({ by: 'loss', why: 'nobody listens there any more' })
-    this.#connectDue(now)
-  }
-
-  #tick(now: MonotonicMs): void {
-    const { graceMs } = this.#config
-    if (this.#suspendedAt !== undefined && now >= this.#suspendedAt + graceMs) {
-      for (const { number } of this.#links.all) {
-        this.#effects.push({ type: 'disconnect', link: number, why: 'the grace time is over' })
-      }
-      return this.#finish({ by: 'loss', why: `no link for ${graceMs} ms` })
-    }
-    for (const link of this.#links.all) {
-      if (link.phase === 'ready') this.#watch(link, now)
-      else if (this.#config.role === 'opener' && now >= link.readyBy) {
-        this.#dropLink(link.number, 'the peer did not answer in time', now)
-      }
-    }
-    if (this.#phase === 'live') this.#connectDue(now)
-  }
-
-  #watch(link: SessionLink, now: MonotonicMs): void {
-    const hasOther = this.#links.hasOther(link)
-    if (now >= (link.stallsAt(hasOther, this.#delayMs) ?? Infinity)) {
-      link.restartPing(now)
-      if (hasOther) this.#moveAway(link)
-      else this.#links.stayAlone(link, now)
-    }
-    if (now >= (link.acknowledgeAt ?? Infinity)) {
-      link.acknowledgeAt = undefined
-      link.owesState = true
-    }
-    if (now >= link.pingAt) {
-      link.ask(this.#config, now)
-      // A report over another link may have been lost, so every link repeats it periodically.
-      if (this.#links.ready.length > 1) link.owesState = link.owesEnd = true
-    }
-    if (now >= link.silentAt(this.#config)) {
-      return this.#dropLink(link.number, 'the peer is silent', now)
-    }
-    if (now >= (link.failsAt ?? Infinity)) this.#dropLink(link.number, 'the link stalled', now)
-  }
-
-  #moveAway(link: SessionLink): void {
-    for (const fragment of link.stall()) this.#lanes.lost(fragment)
-    this.#reports.repeat()
-  }
-
-  // ---- frames in
 
   #frame(link: SessionLink, frame: ReceivedFrame, now: MonotonicMs): void {
     link.heard(now)
-    if (link.phase !== 'ready') return this.#answer(link, frame, now)
+    if (link.phase !== 'ready') return this.#lifecycle.greeted(link, frame, now)
     switch (frame.type) {
       case 'data':
         return this.#piece(link, frame, now)
       case 'state':
-        for (const fragment of link.arrived(frame.linkBytes, now, this.#delayMs > 0)) {
+        for (const fragment of link.arrived(frame.linkBytes, now, this.#links.delayMs > 0)) {
           this.#lanes.arrived(fragment)
         }
-        return this.#takeState(frame.state)
+        return this.#messages.acknowledge(frame.state)
       case 'ping':
         link.pongToken = frame.token
         return
@@ -404,15 +225,15 @@ export class Session<Message extends OutgoingMessage> {
       case 'end':
         this.#ends.peerEnds(frame, this.#lanes.delivered)
         this.#reports.owesState = true
-        return this.#checkPeerEnd()
+        return this.#messages.checkPeerEnd()
       case 'close':
         this.#finals = [{ link: link.number, frame: { type: 'closed' } }]
-        return this.#finish({ by: 'peer' })
+        return this.#lifecycle.finish({ by: 'peer' })
       case 'closed':
         this.#ends.checkClosed()
-        return this.#finish({ by: 'local' })
+        return this.#lifecycle.finish({ by: 'local' })
       case 'abort':
-        return this.#finish({ by: 'peer-abort' })
+        return this.#lifecycle.finish({ by: 'peer-abort' })
       case 'welcome':
       case 'refused':
         throw new SessionViolation(`sends ${frame.type} twice`)
@@ -422,69 +243,8 @@ export class Session<Message extends OutgoingMessage> {
   #piece(link: SessionLink, piece: DataPiece, now: MonotonicMs): void {
     this.#ends.checkPiece(piece.priority, piece.sequence)
     link.cursor = this.#lanes.piece(piece, link.cursor)
-    const delayMs = this.#lanes.mayBlockPeer(piece.priority) ? 0 : this.#delayMs
+    const delayMs = this.#lanes.mayBlockPeer(piece.priority) ? 0 : this.#links.delayMs
     link.received(piece.bytes.byteLength, link.cursor === undefined, now, delayMs)
-    if (link.cursor === undefined) this.#deliver(piece.priority)
-  }
-
-  #deliver(priority: BulkPriority): void {
-    let bytes = this.#lanes.take(priority)
-    while (bytes !== undefined) {
-      this.#effects.push({ type: 'deliver', priority, bytes })
-      bytes = this.#lanes.take(priority)
-    }
-    this.#checkPeerEnd()
-  }
-
-  #checkPeerEnd(): void {
-    if (this.#ends.hasPeerJustEnded(this.#lanes.delivered)) {
-      this.#effects.push({ type: 'peer-ended' })
-    }
-  }
-
-  /** Handles the acceptor's response to the hello. */
-  #answer(link: SessionLink, frame: ReceivedFrame, now: MonotonicMs): void {
-    if (link.phase !== 'greeting' || link.owesGreeting) {
-      throw new SessionViolation('speaks before it was greeted')
-    }
-    if (frame.type === 'refused') return this.#refused(link, frame.reason, now)
-    if (frame.type !== 'welcome') throw new SessionViolation(`answers with ${frame.type}`)
-    this.#agree(frame)
-    this.#linkReady(link, frame.state, now)
-  }
-
-  #refused(link: SessionLink, reason: RefusalReason, now: MonotonicMs): void {
-    if (this.#links.ready.length > 0) return this.#dropLink(link.number, `refused: ${reason}`, now)
-    if (this.#phase === 'opening') return this.#finish({ by: 'refusal', reason })
-    // A peer that confirmed a close has forgotten the session: so the close has worked.
-    if (this.#ends.isClosing && this.#lanes.allAcknowledged) return this.#finish({ by: 'local' })
-    this.#finish({ by: 'loss', why: `the peer refuses to go on (${reason})` })
-  }
-
-  #agree({ messageBytesMax, bufferBytesMax }: SessionLimits): void {
-    const own = this.#limits
-    if (messageBytesMax > own.messageBytesMax || bufferBytesMax > own.bufferBytesMax) {
-      throw new SessionViolation('answers with larger limits than it was offered')
-    }
-    if (this.#phase !== 'opening') return
-    this.#limits = { messageBytesMax, bufferBytesMax }
-    this.#lanes.narrow(this.#limits)
-  }
-
-  #takeState(state: SessionState): void {
-    for (const message of this.#lanes.acknowledge(state)) {
-      this.#effects.push({ type: 'released', message })
-    }
-    this.#ends.heard(state)
-    this.#acceptWaiting()
-  }
-
-  #greeting(link: SessionLink, state: SessionState): SessionFrame {
-    const { messageBytesMax, bufferBytesMax } = this.#limits
-    const agreed = { state, messageBytesMax, bufferBytesMax }
-    if (this.#config.role === 'acceptor') return { type: 'welcome', ...agreed }
-    const fresh = this.#phase === 'opening'
-    const { path, number: attempt, rank, isRankShared } = link
-    return { type: 'hello', path, attempt, fresh, ...(isRankShared && { rank }), ...agreed }
+    if (link.cursor === undefined) this.#messages.deliver(piece.priority)
   }
 }

@@ -5,7 +5,7 @@ import { bulkState, data, fragments, SessionRig } from './session-rig.ts'
 
 function delaying(links = 1): SessionRig {
   const rig = SessionRig.measured(links)
-  rig.session.acknowledgmentDelayMs = ACKNOWLEDGMENT_DELAY_MS
+  rig.session.setAcknowledgmentDelay(ACKNOWLEDGMENT_DELAY_MS)
   return rig
 }
 
@@ -66,7 +66,7 @@ describe('a delayed acknowledgment', () => {
 
   it('may wait for longer, and the sender then waits as much longer before it asks', () => {
     const [sender, receiver] = [delaying(), delaying()]
-    for (const { session } of [sender, receiver]) session.acknowledgmentDelayMs = 800
+    for (const { session } of [sender, receiver]) session.setAcknowledgmentDelay(800)
     const startedAt = sender.now
     sender.send(4)
     sender.poll()
