@@ -42,11 +42,11 @@ export {
   LEASE_WAITERS_MAX,
   LEASE_WATCHERS_MAX,
   LeaseTable,
-  type LeaseTableEffect,
   type LeaseTableInput,
   type LeaseTableOptions,
-  type RequestKey,
 } from './core/lease-table.ts'
+export type { LeaseTableEffect } from './core/table-effects.ts'
+export type { RequestKey } from './core/table-lease.ts'
 export {
   decodeLeaseClientFrame,
   decodeLeaseEntry,

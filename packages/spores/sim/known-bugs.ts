@@ -37,7 +37,7 @@ export interface KnownBug {
 
 const SERVER = 'spores/src/core/server/primary-server.ts'
 const LEADER_LEASES = 'spores/src/core/server/leader-leases.ts'
-const LEASE_TABLE = 'lease/src/core/lease-table.ts'
+const TABLE_LEASE = 'lease/src/core/table-lease.ts'
 const EXTENSIONS = 'spores/src/core/server/leader-extensions.ts'
 const SESSIONS = 'spores/src/core/state/sessions.ts'
 
@@ -51,7 +51,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a lease that renews late can be seized',
-    file: 'lease/src/core/table-lease.ts',
+    file: TABLE_LEASE,
     right: '&& termsOf(token).lasts',
     wrong: '&& termsOf(token).renewsLate === true',
     seed: 1,
@@ -59,7 +59,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a late renewal counts if the lease is free again',
-    file: LEASE_TABLE,
+    file: TABLE_LEASE,
     right: 'if (!isCurrent ||',
     wrong: 'if (!entry.holder && termsOf(claim.token).renewsLate) return true\nif (!isCurrent ||',
     seed: 49,
@@ -67,8 +67,8 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a late renewal is refused although nobody else has the lease',
-    file: LEASE_TABLE,
-    right: 'return entry.epoch > this.#epochFloor\n',
+    file: TABLE_LEASE,
+    right: 'return entry.epoch > floor\n',
     wrong: 'return now < lease.expiresAt\n',
     seed: 11,
     simulation: 'lease/leases',
@@ -116,14 +116,14 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   {
     name: 'leases are granted at once after a restore',
     seed: 18,
-    file: SERVER,
-    right: 'this.#leasesFrom = now + LEASE_TTL_MS_MAX',
-    wrong: 'this.#leasesFrom = now',
+    file: 'spores/src/core/server/lease-gate.ts',
+    right: 'this.#opensAt = now + LEASE_TTL_MS_MAX',
+    wrong: 'this.#opensAt = now',
   },
   {
     name: 'versions of leases go back after a restore',
     seed: 54,
-    file: LEASE_TABLE,
+    file: 'lease/src/core/lease-set.ts',
     right: 'return unknownEntry(name, this.#epochFloor)',
     wrong: 'return unknownEntry(name, 0n)',
   },

@@ -93,7 +93,7 @@ export {
   PLACEMENT_PREFIX,
   SERVICES_PREFIX,
 } from './constants.ts'
-export type { WritePolicy } from './core/server/primary-server.ts'
+export type { WritePolicy } from './core/server/allowed-operation.ts'
 export { type FactSource, FactsMirror, type FactsMirrorDeps } from './records/facts-mirror.ts'
 export { foundGroup, type FoundInit, readOwnState, restoreGroup } from './group/founding.ts'
 export { type GroupName, newGeneration } from './group/group.ts'

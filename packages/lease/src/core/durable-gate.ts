@@ -6,7 +6,7 @@
  */
 import type { LeaseReply } from './lease-messages.ts'
 import type { LeaseEntry } from './lease-entry.ts'
-import type { LeaseTableEffect } from './lease-table.ts'
+import type { LeaseTableEffect } from './table-effects.ts'
 
 /** An effect that is sent to a client. */
 export type OutwardEffect = Exclude<LeaseTableEffect, { readonly type: 'persist' }>

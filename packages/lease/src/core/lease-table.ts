@@ -19,23 +19,22 @@
  * existing grants. It could report `not-durable` with `doubt` instead, but clients would then be
  * refused and learn less than from the next leader.
  */
-import type { FencingEpoch, LeaseView, MonotonicMs, NodeId } from '@mycelium/interface'
-import { highestOf, isUnused, LEASE_NAMES_MAX, type LeaseNumbers, NO_NUMBERS } from './eviction.ts'
-import { isSameToken, type LeaseEntry, NO_BYTES, unknownEntry, viewOf } from './lease-entry.ts'
+import type { FencingEpoch, MonotonicMs, NodeId } from '@mycelium/interface'
+import { isSameToken, type LeaseEntry, NO_BYTES, viewOf } from './lease-entry.ts'
 import type {
   AcquireRequest,
   LeaseClaim,
   LeaseRefusal,
-  LeaseReply,
   LeaseRequest,
   TransferRequest,
   UpdateRequest,
 } from './lease-messages.ts'
+import { LeaseSet } from './lease-set.ts'
 import { termsOf } from './lease-terms.ts'
+import { type LeaseTableEffect, StepEffects } from './table-effects.ts'
 import {
-  isAbandoned,
   isExpected,
-  isInUse,
+  isHeld,
   isSeized,
   type Lease,
   readOf,
@@ -47,8 +46,6 @@ import {
 export const LEASE_WAITERS_MAX = 64
 /** The maximum number of watches per lease. */
 export const LEASE_WATCHERS_MAX = 64
-
-export type { RequestKey }
 
 export type LeaseTableInput =
   | { readonly type: 'request'; readonly key: RequestKey; readonly request: LeaseRequest }
@@ -72,28 +69,6 @@ export type LeaseTableInput =
       readonly doubt: boolean
     }
 
-/**
- * An effect, to be executed in order. A `reply` or `view` for a name may be sent only after every
- * earlier `persist` of that name is durable, except that `renewed` need not wait for updates.
- * `persist` replaces the entry of its name.
- */
-export type LeaseTableEffect =
-  | { readonly type: 'persist'; readonly entry: LeaseEntry }
-  | {
-      readonly type: 'reply'
-      readonly key: RequestKey
-      readonly name: string
-      readonly reply: LeaseReply
-      /**
-       * True if the reply is valid only while this table is still the grantor, and the step
-       * persists nothing that would prove it: a renewal, repeated grant, read or refusal. A leader
-       * must then confirm its leadership after the step. The sole writer of a disk need not.
-       */
-      readonly mustConfirm: boolean
-    }
-  /** A view for a watch. It may be stale, since a watch guarantees only order. */
-  | { readonly type: 'view'; readonly key: RequestKey; readonly view: LeaseView }
-
 export interface LeaseTableOptions {
   /**
    * Every new grant gets a higher epoch than this. After a restore from a backup, set it to at
@@ -112,16 +87,12 @@ export interface LeaseTableOptions {
 
 /** The holders and waiters of all leases. Each grantor has one table. */
 export class LeaseTable {
-  readonly #leases = new Map<string, Lease>()
+  readonly #leases: LeaseSet
   /** The lease name of each waiter and watcher, by key. */
   readonly #names = new Map<RequestKey, string>()
   readonly #epochFloor: FencingEpoch
   readonly #waitersMax: number
-  #highest = NO_NUMBERS
-  #hasForgotten: boolean
-  #effects: LeaseTableEffect[] = []
-  /** The names that the current step persists. */
-  readonly #persisted = new Set<string>()
+  #effects = new StepEffects()
 
   /**
    * @param entries - the durable entries, one per name. Each counts as renewed now
@@ -133,8 +104,7 @@ export class LeaseTable {
     if (epochFloor < 0n) throw new RangeError(`epochFloor must be at least 0, got ${epochFloor}`)
     this.#epochFloor = epochFloor
     this.#waitersMax = waitersMax
-    for (const entry of entries) this.#restore(entry, now)
-    this.#hasForgotten = this.#leases.size > LEASE_NAMES_MAX // its store may evict at any time
+    this.#leases = new LeaseSet(entries, now, epochFloor)
   }
 
   /**
@@ -142,8 +112,7 @@ export class LeaseTable {
    * @returns the effects, in the order in which they must be executed
    */
   step(input: LeaseTableInput, now: MonotonicMs): LeaseTableEffect[] {
-    this.#effects = []
-    this.#persisted.clear()
+    this.#effects = new StepEffects()
     switch (input.type) {
       case 'request':
         this.#request(input.key, input.request, now)
@@ -163,7 +132,7 @@ export class LeaseTable {
         this.#notDurable(input.names, input.durable, input.doubt, now)
         break
     }
-    return this.#effects
+    return this.#effects.list
   }
 
   /** Returns when a `tick` can next grant a lease, or `undefined` if nobody waits. */
@@ -187,25 +156,20 @@ export class LeaseTable {
   }
 
   #request(key: RequestKey, request: LeaseRequest, now: MonotonicMs): void {
-    const lease = this.#lease(request.name, now)
-    if (lease === undefined) {
-      this.#refuse(key, request.name, 'full')
-      return
-    }
-    if (lease.doubt) {
-      this.#refuse(key, request.name, 'unavailable')
-      return
-    }
+    const lease = this.#leases.findOrAdd(request.name, now, (one) => this.#free(one))
+    if (lease === undefined) return this.#effects.refuse(key, request.name, 'full')
+    if (lease.doubt) return this.#effects.refuse(key, request.name, 'unavailable')
     this.#settle(lease, now)
     switch (request.op) {
       case 'acquire':
         this.#acquire(lease, key, request, now)
         break
       case 'renew':
-        if (!this.#isHeld(lease, request, now)) this.#refuse(key, request.name, 'lost')
+        if (!isHeld(lease, request, now, this.#epochFloor))
+          this.#effects.refuse(key, request.name, 'lost')
         else {
           lease.expiresAt = now + lease.entry.ttlMs
-          this.#reply(key, request.name, { kind: 'renewed' })
+          this.#effects.reply(key, request.name, { kind: 'renewed' })
         }
         break
       case 'update':
@@ -218,13 +182,13 @@ export class LeaseTable {
         this.#release(lease, key, request, now)
         break
       case 'read':
-        this.#reply(key, request.name, { kind: 'view', view: readOf(lease, now) })
+        this.#effects.reply(key, request.name, { kind: 'view', view: readOf(lease, now) })
         break
       case 'watch':
         this.#watch(lease, key)
         break
     }
-    this.#forgetIfUnused(lease)
+    this.#leases.forgetIfUnused(lease)
   }
 
   #acquire(lease: Lease, key: RequestKey, request: AcquireRequest, now: MonotonicMs): void {
@@ -233,14 +197,11 @@ export class LeaseTable {
       if (entry.holder !== undefined && now < lease.expiresAt) {
         // The reply to an earlier attempt was lost. This retry counts as a renewal.
         lease.expiresAt = now + entry.ttlMs
-        this.#reply(key, entry.name, { kind: 'granted', epoch: entry.epoch })
+        this.#effects.reply(key, entry.name, { kind: 'granted', epoch: entry.epoch })
         return
       }
       // This is a late duplicate of a grant that was since released. Nobody awaits the reply.
-      if (entry.holder === undefined) {
-        this.#refuse(key, entry.name, 'lost')
-        return
-      }
+      if (entry.holder === undefined) return this.#effects.refuse(key, entry.name, 'lost')
     }
     const waiting = lease.waiters.findIndex((w) => isSameToken(w.request.token, request.token))
     if (waiting !== -1) {
@@ -248,17 +209,22 @@ export class LeaseTable {
       this.#names.set(key, entry.name)
       lease.waiters[waiting] = { key, request }
     } else if (!isExpected(entry, request)) {
-      this.#refuse(key, entry.name, 'changed')
+      this.#effects.refuse(key, entry.name, 'changed')
     } else if (entry.holder === undefined || now >= lease.expiresAt || isSeized(entry, request)) {
-      this.#grant(lease, { key, request }, this.#nextEpoch(entry), now)
+      this.#grant(lease, { key, request }, this.#leases.nextEpoch(entry), now)
     } else if (entry.token.length === 0 && entry.holder === request.holder) {
       // A transfer from before a restore may already have been claimed with a token we never saw.
       const isAbove = entry.epoch > this.#epochFloor
-      this.#grant(lease, { key, request }, isAbove ? entry.epoch : this.#nextEpoch(entry), now)
+      this.#grant(
+        lease,
+        { key, request },
+        isAbove ? entry.epoch : this.#leases.nextEpoch(entry),
+        now,
+      )
     } else if (!request.wait) {
-      this.#refuse(key, entry.name, 'held')
+      this.#effects.refuse(key, entry.name, 'held')
     } else if (lease.waiters.length >= this.#waitersMax) {
-      this.#refuse(key, entry.name, 'full')
+      this.#effects.refuse(key, entry.name, 'full')
     } else {
       lease.waiters.push({ key, request })
       this.#names.set(key, entry.name)
@@ -274,7 +240,7 @@ export class LeaseTable {
     this.#change(lease, {
       name: entry.name,
       epoch,
-      version: this.#lastOf(entry).version + 1n,
+      version: this.#leases.nextVersion(entry),
       holder,
       ttlMs,
       record,
@@ -284,19 +250,20 @@ export class LeaseTable {
       ...(isClaim ? { prior: entry.prior } : {}),
     })
     this.#names.delete(to.key)
-    this.#reply(to.key, entry.name, { kind: 'granted', epoch })
+    this.#effects.reply(to.key, entry.name, { kind: 'granted', epoch })
     this.#notify(lease)
   }
 
   #update(lease: Lease, key: RequestKey, request: UpdateRequest, now: MonotonicMs): void {
     const { entry } = lease
-    if (!this.#isHeld(lease, request, now)) this.#refuse(key, entry.name, 'lost')
-    else if (request.sequence < entry.sequence) this.#refuse(key, entry.name, 'changed')
+    if (!isHeld(lease, request, now, this.#epochFloor))
+      this.#effects.refuse(key, entry.name, 'lost')
+    else if (request.sequence < entry.sequence) this.#effects.refuse(key, entry.name, 'changed')
     else {
       const { record, sequence } = request
       const isCopy = sequence === entry.sequence
       if (!isCopy) this.#change(lease, { ...entry, version: entry.version + 1n, record, sequence })
-      this.#reply(key, entry.name, { kind: 'updated' })
+      this.#effects.reply(key, entry.name, { kind: 'updated' })
       if (!isCopy) this.#notify(lease)
     }
   }
@@ -310,14 +277,12 @@ export class LeaseTable {
       entry.holder === request.to &&
       isSameToken(prior.token, request.token)
     ) {
-      this.#reply(key, entry.name, { kind: 'transferred', epoch: entry.epoch })
+      this.#effects.reply(key, entry.name, { kind: 'transferred', epoch: entry.epoch })
       return
     }
-    if (!this.#isHeld(lease, request, now)) {
-      this.#refuse(key, entry.name, 'lost')
-      return
-    }
-    const epoch = this.#nextEpoch(entry)
+    if (!isHeld(lease, request, now, this.#epochFloor))
+      return this.#effects.refuse(key, entry.name, 'lost')
+    const epoch = this.#leases.nextEpoch(entry)
     lease.expiresAt = now + entry.ttlMs
     this.#change(lease, {
       ...entry,
@@ -328,7 +293,7 @@ export class LeaseTable {
       sequence: 0,
       prior: { epoch: entry.epoch, token: entry.token },
     })
-    this.#reply(key, entry.name, { kind: 'transferred', epoch })
+    this.#effects.reply(key, entry.name, { kind: 'transferred', epoch })
     this.#notify(lease)
     const target = lease.waiters.findIndex((waiter) => waiter.request.holder === request.to)
     const [waiter] = target === -1 ? [] : lease.waiters.splice(target, 1)
@@ -337,20 +302,15 @@ export class LeaseTable {
 
   #release(lease: Lease, key: RequestKey, request: LeaseClaim, now: MonotonicMs): void {
     const { entry } = lease
-    if (entry.epoch !== request.epoch || !isSameToken(entry.token, request.token)) {
-      this.#refuse(key, entry.name, 'lost')
-      return
-    }
+    if (entry.epoch !== request.epoch || !isSameToken(entry.token, request.token))
+      return this.#effects.refuse(key, entry.name, 'lost')
     if (entry.holder === undefined) {
-      this.#reply(key, entry.name, { kind: 'released' }) // a duplicate
+      this.#effects.reply(key, entry.name, { kind: 'released' }) // a duplicate
       return
     }
-    if (entry.holder !== request.holder) {
-      this.#refuse(key, entry.name, 'lost')
-      return
-    }
+    if (entry.holder !== request.holder) return this.#effects.refuse(key, entry.name, 'lost')
     this.#free(lease)
-    this.#reply(key, entry.name, { kind: 'released' })
+    this.#effects.reply(key, entry.name, { kind: 'released' })
     this.#notify(lease)
     this.#settle(lease, now)
   }
@@ -361,13 +321,11 @@ export class LeaseTable {
   }
 
   #watch(lease: Lease, key: RequestKey): void {
-    if (lease.watchers.size >= LEASE_WATCHERS_MAX) {
-      this.#refuse(key, lease.entry.name, 'full')
-      return
-    }
+    if (lease.watchers.size >= LEASE_WATCHERS_MAX)
+      return this.#effects.refuse(key, lease.entry.name, 'full')
     lease.watchers.add(key)
     this.#names.set(key, lease.entry.name)
-    this.#effects.push({ type: 'view', key, view: viewOf(lease.entry) })
+    this.#effects.view(key, viewOf(lease.entry))
   }
 
   #cancel(key: RequestKey): void {
@@ -378,9 +336,9 @@ export class LeaseTable {
     const count = lease.waiters.length
     lease.waiters = lease.waiters.filter((waiter) => waiter.key !== key)
     // Reply, so that the client knows that it was not granted at the last moment.
-    if (lease.waiters.length < count) this.#refuse(key, lease.entry.name, 'held')
-    else if (lease.watchers.delete(key)) this.#refuse(key, lease.entry.name, 'lost')
-    this.#forgetIfUnused(lease)
+    if (lease.waiters.length < count) this.#effects.refuse(key, lease.entry.name, 'held')
+    else if (lease.watchers.delete(key)) this.#effects.refuse(key, lease.entry.name, 'lost')
+    this.#leases.forgetIfUnused(lease)
   }
 
   #notDurable(
@@ -391,28 +349,14 @@ export class LeaseTable {
   ): void {
     for (const name of names) {
       // The last durable holder may have been renewed by a later change, so restart its TTL.
-      this.#restore(durable.find((entry) => entry.name === name) ?? this.#unknown(name), now)
-      const lease = this.#leases.get(name)
-      if (lease === undefined) continue
+      const entry = durable.find((one) => one.name === name) ?? this.#leases.unknown(name)
+      const lease = this.#leases.restore(entry, now)
       lease.doubt ||= doubt
       if (lease.doubt) {
         for (const waiter of lease.waiters) this.#refuseWaiter(waiter, name, 'unavailable')
         lease.waiters = []
       } else this.#notify(lease) // a watch begun meanwhile may have lost its first view
-      this.#forgetIfUnused(lease)
-    }
-  }
-
-  #restore(entry: LeaseEntry, now: MonotonicMs): void {
-    const lease = this.#leases.get(entry.name)
-    const expiresAt = now + entry.ttlMs
-    this.#highest = highestOf(this.#highest, entry)
-    if (lease !== undefined) {
-      lease.entry = entry
-      lease.expiresAt = expiresAt
-    } else {
-      const watchers = new Set<RequestKey>()
-      this.#leases.set(entry.name, { entry, expiresAt, waiters: [], watchers, doubt: false })
+      this.#leases.forgetIfUnused(lease)
     }
   }
 
@@ -421,30 +365,19 @@ export class LeaseTable {
     if (lease.doubt) return
     if (lease.entry.holder !== undefined && now < lease.expiresAt) return
     const first = lease.waiters.shift()
-    if (first !== undefined) this.#grant(lease, first, this.#nextEpoch(lease.entry), now)
-  }
-
-  /** Returns the numbers to continue from. An unknown name may be one that was evicted. */
-  #lastOf(entry: LeaseEntry): LeaseNumbers {
-    return entry.epoch === 0n && this.#hasForgotten ? highestOf(this.#highest, entry) : entry
-  }
-
-  #nextEpoch(entry: LeaseEntry): FencingEpoch {
-    const { epoch } = this.#lastOf(entry)
-    return (epoch > this.#epochFloor ? epoch : this.#epochFloor) + 1n
+    if (first !== undefined) this.#grant(lease, first, this.#leases.nextEpoch(lease.entry), now)
   }
 
   #change(lease: Lease, entry: LeaseEntry): void {
     lease.entry = entry
-    this.#highest = highestOf(this.#highest, entry)
-    this.#persisted.add(entry.name)
-    this.#effects.push({ type: 'persist', entry })
+    this.#leases.countNumbers(entry)
+    this.#effects.persist(entry)
   }
 
   /** Notifies watchers of a change, and refuses waiters that expect another version. */
   #notify(lease: Lease): void {
     const view = viewOf(lease.entry)
-    for (const key of lease.watchers) this.#effects.push({ type: 'view', key, view })
+    for (const key of lease.watchers) this.#effects.view(key, view)
     lease.waiters = lease.waiters.filter((waiter) => {
       if (isExpected(lease.entry, waiter.request)) return true
       this.#refuseWaiter(waiter, view.name, 'changed')
@@ -452,63 +385,8 @@ export class LeaseTable {
     })
   }
 
-  #isHeld(lease: Lease, claim: LeaseClaim, now: MonotonicMs): boolean {
-    const { entry } = lease
-    const isCurrent = entry.holder === claim.holder && entry.epoch === claim.epoch
-    if (!isCurrent || !isSameToken(entry.token, claim.token)) return false
-    const { lasts, renewsLate } = termsOf(entry.token)
-    // A restored backup may lack a later grant, whose holder has acted while this one was paused.
-    if (renewsLate && !lasts) return entry.epoch > this.#epochFloor
-    return lasts || now < lease.expiresAt
-  }
-
-  /** Finds or creates a lease. Returns `undefined` if the name is new and the table is full. */
-  #lease(name: string, now: MonotonicMs): Lease | undefined {
-    const known = this.#leases.get(name)
-    if (known !== undefined || !this.#makeRoom(now)) return known
-    const watchers = new Set<RequestKey>()
-    const entry = this.#unknown(name)
-    const lease = { entry, expiresAt: 0, waiters: [], watchers, doubt: false }
-    this.#leases.set(name, lease)
-    return lease
-  }
-
-  /** Nobody may ever ask for an abandoned lease again, so it is freed here and then evicted. */
-  #makeRoom(now: MonotonicMs): boolean {
-    for (const [name, lease] of this.#leases) {
-      if (this.#leases.size < LEASE_NAMES_MAX) break
-      if (isInUse(lease)) continue
-      if (isAbandoned(lease, now)) this.#free(lease)
-      if (!isUnused(lease.entry)) continue
-      this.#leases.delete(name)
-      this.#hasForgotten = true
-    }
-    return this.#leases.size < LEASE_NAMES_MAX
-  }
-
-  /** A restored backup may lack this name, so its versions start at the epoch floor too. */
-  #unknown(name: string): LeaseEntry {
-    return unknownEntry(name, this.#epochFloor)
-  }
-
-  /** Drops a name that was requested but never granted, so that it takes no slot. */
-  #forgetIfUnused(lease: Lease): void {
-    if (lease.entry.epoch === 0n && !isInUse(lease)) this.#leases.delete(lease.entry.name)
-  }
-
   #refuseWaiter(waiter: Waiter, name: string, why: LeaseRefusal): void {
     this.#names.delete(waiter.key)
-    this.#refuse(waiter.key, name, why)
-  }
-
-  #refuse(key: RequestKey, name: string, why: LeaseRefusal): void {
-    this.#reply(key, name, { kind: 'refused', why })
-  }
-
-  #reply(key: RequestKey, name: string, reply: LeaseReply): void {
-    // A refusal for a lease in doubt reveals no state, so there is nothing to confirm.
-    const isSilent = reply.kind === 'refused' && reply.why === 'unavailable'
-    const mustConfirm = !isSilent && !this.#persisted.has(name)
-    this.#effects.push({ type: 'reply', key, name, reply, mustConfirm })
+    this.#effects.refuse(waiter.key, name, why)
   }
 }

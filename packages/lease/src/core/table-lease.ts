@@ -1,7 +1,7 @@
 /** One lease in a grantor's table, and the conditions that the table tests on it. */
 import type { LeaseView, MonotonicMs } from '@mycelium/interface'
-import { type LeaseEntry, viewOf } from './lease-entry.ts'
-import type { AcquireRequest } from './lease-messages.ts'
+import { isSameToken, type LeaseEntry, viewOf } from './lease-entry.ts'
+import type { AcquireRequest, LeaseClaim } from './lease-messages.ts'
 import { termsOf } from './lease-terms.ts'
 
 /** How long an expired lease without a record keeps its name in a full table. */
@@ -28,6 +28,17 @@ export interface Lease {
 
 export const isInUse = ({ doubt, waiters, watchers }: Lease): boolean =>
   doubt || waiters.length + watchers.size > 0
+
+/** Returns true if a claim names the current grant, and that grant may still be used. */
+export function isHeld(lease: Lease, claim: LeaseClaim, now: MonotonicMs, floor: bigint): boolean {
+  const { entry } = lease
+  const isCurrent = entry.holder === claim.holder && entry.epoch === claim.epoch
+  if (!isCurrent || !isSameToken(entry.token, claim.token)) return false
+  const { lasts, renewsLate } = termsOf(entry.token)
+  // A restored backup may lack a later grant, whose holder has acted while this one was paused.
+  if (renewsLate && !lasts) return entry.epoch > floor
+  return lasts || now < lease.expiresAt
+}
 
 /** Returns true for a lease without a record that expired long ago, as a failed process's lock. */
 export function isAbandoned({ entry, expiresAt }: Lease, now: MonotonicMs): boolean {

@@ -2,10 +2,9 @@
 import assert from 'node:assert/strict'
 import * as fc from 'fast-check'
 import { describe, test } from 'vitest'
-import { DurableGate } from '../../src/core/durable-gate.ts'
-import type { OutwardEffect } from '../../src/core/durable-gate.ts'
+import { DurableGate, type OutwardEffect } from '../../src/core/durable-gate.ts'
 import type { LeaseEntry } from '../../src/core/lease-entry.ts'
-import type { LeaseTableEffect } from '../../src/core/lease-table.ts'
+import type { LeaseTableEffect } from '../../src/core/table-effects.ts'
 import { a, TTL_MS, token } from './lease-table-kit.ts'
 
 const RUNS = 500

@@ -1,14 +1,18 @@
 /** Helpers that drive a lease table in tests. */
 import type { NodeId } from '@mycelium/interface'
-import type { AcquireRequest, LeaseReply, LeaseRequest } from '../../src/core/lease-messages.ts'
-import { LEASE_TOKEN_BYTES } from '../../src/core/lease-messages.ts'
-import { LeaseTable } from '../../src/core/lease-table.ts'
-import type { LeaseEntry } from '../../src/core/lease-entry.ts'
-import type {
-  LeaseTableEffect,
-  LeaseTableInput,
-  LeaseTableOptions,
+import {
+  type AcquireRequest,
+  LEASE_TOKEN_BYTES,
+  type LeaseReply,
+  type LeaseRequest,
+} from '../../src/core/lease-messages.ts'
+import {
+  LeaseTable,
+  type LeaseTableInput,
+  type LeaseTableOptions,
 } from '../../src/core/lease-table.ts'
+import type { LeaseEntry } from '../../src/core/lease-entry.ts'
+import type { LeaseTableEffect } from '../../src/core/table-effects.ts'
 
 export const TTL_MS = 1000
 export const a = 'a' as NodeId

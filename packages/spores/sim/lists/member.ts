@@ -131,10 +131,10 @@ export class Member {
     )
     notes.handle(() => Promise.resolve(roster.note()))
     primary.handle(async (from, message, { signal }) =>
-      encodeAnswers(await replica.serve(from, decodeRequests(message), signal)),
+      encodeAnswers(await replica.server.serve(from, decodeRequests(message), signal)),
     )
     const client = createPrimaryClient({
-      ...{ clock, random, transport: primary, local: replica },
+      ...{ clock, random, transport: primary, local: replica.server },
       nodes: () => [this.node, ...connected],
       voters: () => replica.voters,
     })

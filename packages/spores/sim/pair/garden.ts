@@ -126,7 +126,7 @@ export class Garden {
       const change: MembersChange = { type: one === benched ? 'demote' : 'add', node: one.node }
       return { type: 'change-members' as const, change }
     })
-    const answers = await this.leader?.life?.replica
+    const answers = await this.leader?.life?.replica.server
       .ask(requests, new AbortController())
       .catch(() => {})
     return answers?.every(({ type }) => type === 'done') ?? false

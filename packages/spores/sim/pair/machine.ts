@@ -13,7 +13,8 @@ import type { PrimaryClient } from '../../src/client/ports.ts'
 import { createPrimaryClient } from '../../src/client/primary-client.ts'
 import { createPrimaryLeases, type PrimaryLeases } from '../../src/leases/primary-leases.ts'
 import type { PairStanding } from '../../src/core/witness/pair-standing.ts'
-import { Replica, type ReplicaDeps } from '../../src/replica/replica.ts'
+import { Replica } from '../../src/replica/replica.ts'
+import type { ReplicaDeps } from '../../src/replica/replica-init.ts'
 import { LeaseLoop } from '../../src/leases/lease-loopback.ts'
 import type { RecordBytes } from '../../src/witness/record-wire.ts'
 import { decodeRequests, encodeAnswers, encodeCommand } from '../../src/wire.ts'
@@ -144,7 +145,7 @@ export class Machine {
       REPLICA,
     )
     primary.handle(async (from, message, { signal }) =>
-      encodeAnswers(await replica.serve(from, decodeRequests(message), signal)),
+      encodeAnswers(await replica.server.serve(from, decodeRequests(message), signal)),
     )
     const client = createPrimaryClient({
       clock,
@@ -152,7 +153,7 @@ export class Machine {
       transport: primary,
       nodes,
       voters: () => replica.voters,
-      local: replica,
+      local: replica.server,
     })
     const link = { clock, random, transport: leases, leaders: client.leaders, loop }
     const life = { host, replica, client, leases: createPrimaryLeases(link), probes, transports }

@@ -1,7 +1,8 @@
 import { VOTERS_MAX } from '../constants.ts'
 import { isMarkedSolo, markSolo } from '../group/group.ts'
 import type { PrimaryDeps, PrimaryInit } from './primary-init.ts'
-import { Replica, type ReplicaDeps, type ReplicaInit } from '../replica/replica.ts'
+import { Replica } from '../replica/replica.ts'
+import type { ReplicaDeps, ReplicaInit } from '../replica/replica-init.ts'
 import type { Marks } from '../witness/marks.ts'
 
 type Deps = PrimaryDeps &

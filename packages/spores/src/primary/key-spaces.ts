@@ -99,7 +99,7 @@ export class KeySpaces implements SpacesObserver {
         return own()
       },
       get leadership() {
-        return { leader: replica()?.leader, term: replica()?.raft.state.term ?? 0 }
+        return { leader: replica()?.server.leader, term: replica()?.raft.state.term ?? 0 }
       },
       catchUp: (options) => this.#catchUp(options),
       execute: (change, options) =>
@@ -180,7 +180,7 @@ export class KeySpaces implements SpacesObserver {
     const { clock, askAlone } = this.#deps
     const deadline = clock.now() + CALL_TIMEOUT_MS
     for (;;) {
-      const { leader } = this.#replica()
+      const { leader } = this.#replica().server
       const answer = leader && (await askAlone(leader, { type: 'spaces', isWanted: true }))
       if (answer?.type === 'done') await this.#catchUp()
       if (this.#isOpen) return

@@ -43,7 +43,8 @@ import { LeaderProbe } from './leader-probe.ts'
 import type { LeaseLoop } from '../leases/lease-loopback.ts'
 import type { ListDeps, PrimaryDeps, PrimaryInit } from './primary-init.ts'
 import { type PrimaryStatus, statusOf } from './primary-status.ts'
-import type { Replica, ReplicaDeps } from '../replica/replica.ts'
+import type { Replica } from '../replica/replica.ts'
+import type { ReplicaDeps } from '../replica/replica-init.ts'
 import { judgeMeeting, RivalGroups } from '../group/rival-groups.ts'
 import { decodeAnswers, decodeRequests, encodeAnswers, encodeRequests } from '../wire.ts'
 import { type Marks, openMarks } from '../witness/marks.ts'
@@ -324,7 +325,7 @@ export class LocalReplica {
     const replica = this.#replica
     if (replica === undefined) return
     await this.#attach(replica)
-    await this.#leaderProbe.check(replica.leader, replica.raft.state.term)
+    await this.#leaderProbe.check(replica.server.leader, replica.raft.state.term)
   }
 
   /** Joins a peer's group if this node has none, or if its own has to give way. */
@@ -417,7 +418,7 @@ export class LocalReplica {
     signal: AbortSignal,
   ): Promise<readonly PrimaryAnswer[]> {
     const replica = this.#failure === undefined ? this.#replica : undefined
-    if (replica !== undefined) return await replica.serve(from, requests, signal)
+    if (replica !== undefined) return await replica.server.serve(from, requests, signal)
     return requests.map(() => NOT_LEADER)
   }
 
@@ -441,7 +442,7 @@ export class LocalReplica {
       ...statusOf(replica, {
         rivals: this.#rivals.list(),
         peers: this.#deps.transports.raft.peers().filter((peer) => !this.#deps.hasFailed?.(peer)),
-        warning: this.#leaderProbe.warningOf(replica.leader),
+        warning: this.#leaderProbe.warningOf(replica.server.leader),
       }),
       ...(this.#isLogMissing && { logFault: 'missing' }),
     }

@@ -17,7 +17,7 @@ import {
 import type { LeaseTransport } from '../client/ports.ts'
 import { VOTERS_MAX } from '../constants.ts'
 import type { Listing } from '../core/membership/plan-removals.ts'
-import type { WritePolicy } from '../core/server/primary-server.ts'
+import type { WritePolicy } from '../core/server/allowed-operation.ts'
 import type { WatchMachine } from '../replica/peer-probes.ts'
 import type { ThirdDeps } from '../witness/witness-types.ts'
 

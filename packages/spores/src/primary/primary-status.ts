@@ -2,7 +2,7 @@ import type { NodeId } from '@mycelium/interface'
 import { nodeOf } from '../core/membership/leader-membership.ts'
 import type { MembersView } from '../core/protocol/model.ts'
 import type { PairStanding } from '../core/witness/pair-standing.ts'
-import { awaitsLeases } from '../core/server/served-state.ts'
+import { awaitsLeases } from '../core/server/lease-gate.ts'
 import { pairWords, describeQuorum } from '../core/witness/status-words.ts'
 import { addressOf, isWitness } from '../core/witness/witness-names.ts'
 import type { GroupName } from '../group/group.ts'
@@ -99,7 +99,7 @@ export function statusOf(
     phase,
     group,
     ...(leader !== undefined && { leader }),
-    isLeader: replica.isInCharge,
+    isLeader: replica.server.isInCharge,
     view,
     ...(pair && { pair }),
     ...(witnesses.length > 0 && { votingPlaces: witnesses.map((id) => addressOf(id).place) }),

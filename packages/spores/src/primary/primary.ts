@@ -18,7 +18,6 @@ import type { AskedRequest } from '../core/server/primary-server.ts'
 import { ForeignDirectoryError, PrimaryRefusedError } from '../errors.ts'
 import { type FencedCalls, withFencedLock } from '../calls/fenced-writes.ts'
 import { type KeySpace, KeySpaces } from './key-spaces.ts'
-import type { FeaturesInit } from '../replica/leader-features.ts'
 import { LeaseLoop } from '../leases/lease-loopback.ts'
 import { LocalReplica } from './local-replica.ts'
 import { Locks } from '../calls/lock.ts'
@@ -34,6 +33,7 @@ import { formerSelfOf, type PrimaryStatus } from './primary-status.ts'
 import type { Primary, ReadyOptions, WithKeySpaces } from './primary-types.ts'
 import type { OwnGroup } from '../group/rival-groups.ts'
 import { simpleCallsOver } from '../calls/simple-calls.ts'
+import type { ExtensionsInit } from '../core/server/leader-extensions.ts'
 
 export type { Primary, WithKeySpaces }
 
@@ -71,7 +71,7 @@ export interface ServingPrimary extends Primary, WithKeySpaces {
 export function createServingPrimary(
   deps: Parameters<typeof createPrimary>[0],
   init: PrimaryInit,
-  extensions?: FeaturesInit['extensions'],
+  extensions?: ExtensionsInit,
   lists?: ListDeps,
 ): ServingPrimary {
   checkPrimaryArguments(deps, init)
@@ -90,7 +90,10 @@ class NodePrimary implements ServingPrimary {
   #starting: Promise<void> | undefined
   #stopping: Promise<void> | undefined
 
-  constructor(deps: PrimaryDeps & ListDeps, init: PrimaryInit & FeaturesInit) {
+  constructor(
+    deps: PrimaryDeps & ListDeps,
+    init: PrimaryInit & { extensions: ExtensionsInit | undefined },
+  ) {
     const { clock, random, logger, transports } = deps
     this.#deps = deps
     // This connects the node's lease client to its own lease server.
@@ -144,7 +147,7 @@ class NodePrimary implements ServingPrimary {
   }
 
   get leader(): NodeId | undefined {
-    return this.#local.replica?.leader
+    return this.#local.replica?.server.leader
   }
 
   keySpace(name: string): KeySpace {
@@ -203,7 +206,7 @@ class NodePrimary implements ServingPrimary {
   /** Returns the connected nodes, with the known leader first. */
   #nodes(): readonly NodeId[] {
     const { primary } = this.#deps.transports
-    const leader = this.#local.replica?.leader
+    const leader = this.#local.replica?.server.leader
     const peers = primary.peers()
     const own = this.#local.replica === undefined ? [] : [primary.self]
     if (leader === undefined) return [...own, ...peers]

@@ -28,7 +28,7 @@ import {
   PLACEMENT_PREFIX,
   SERVICES_PREFIX,
 } from '../constants.ts'
-import type { WritePolicy } from '../core/server/primary-server.ts'
+import type { WritePolicy } from '../core/server/allowed-operation.ts'
 import { SporesRecordError } from '../errors.ts'
 import { readRecord } from './records.ts'
 

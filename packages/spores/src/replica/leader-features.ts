@@ -1,24 +1,13 @@
 /** Wires a replica's leader-side features that older versions lack: key spaces and extensions. */
-import type { MessageTransport, MonotonicMs, NodeId } from '@mycelium/interface'
+import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { RaftMember } from '@mycelium/raft'
 import type { GatePorts } from '../core/server/extensions-gate.ts'
-import { type ExtensionsInit, LeaderExtensions } from '../core/server/leader-extensions.ts'
+import { LeaderExtensions } from '../core/server/leader-extensions.ts'
 import type { CommandResult } from '../core/protocol/model.ts'
 import type { PrimaryState } from '../core/state/primary-state.ts'
-import { LeaderSpaces, type LeaderSpacesPorts } from '../core/server/leader-spaces.ts'
+import { LeaderSpaces } from '../core/server/leader-spaces.ts'
 import { encodeCommand } from '../wire.ts'
-
-export interface FeatureProbes {
-  /** If absent, no other node is assumed to support key spaces. */
-  readonly probe?: LeaderSpacesPorts['probe']
-  /** If absent, the extensions of a store are never enabled. */
-  readonly probeExtensions?: GatePorts['probe']
-}
-
-export interface FeaturesInit {
-  /** If absent, the replica never enables the extensions of a store. */
-  readonly extensions?: ExtensionsInit | undefined
-}
+import type { ReplicaDeps, ReplicaInit } from './replica-init.ts'
 
 export interface LeaderFeatures {
   readonly spaces: LeaderSpaces
@@ -28,9 +17,9 @@ export interface LeaderFeatures {
 }
 
 export function createLeaderFeatures(
-  { probe, probeExtensions, raft: transport }: FeatureProbes & { readonly raft: MessageTransport },
+  { probe, probeExtensions, raft: transport }: ReplicaDeps,
   replica: { readonly raft: RaftMember<CommandResult>; readonly state: PrimaryState },
-  { replicas, extensions: init }: FeaturesInit & Pick<GatePorts, 'replicas'>,
+  { replicas, extensions: init }: ReplicaInit & Pick<GatePorts, 'replicas'>,
 ): LeaderFeatures {
   const { raft, state } = replica
   const propose: GatePorts['propose'] = (command, settle) => {

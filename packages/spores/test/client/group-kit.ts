@@ -101,7 +101,7 @@ export class TestGroup implements AsyncDisposable {
   }
 
   get leader(): Server | undefined {
-    return this.servers.find(({ replica }) => replica?.isInCharge === true)
+    return this.servers.find(({ replica }) => replica?.server.isInCharge === true)
   }
 
   async elapse(ms: number): Promise<void> {
@@ -202,7 +202,9 @@ export class TestGroup implements AsyncDisposable {
       const asked = decodeRequests(message)
       const { replica } = server
       if (replica === undefined) throw new Error('it is killed')
-      return encodeAnswers(fitAnswers(await replica.serve(from, asked, signal), MESSAGE_BYTES_MAX))
+      return encodeAnswers(
+        fitAnswers(await replica.server.serve(from, asked, signal), MESSAGE_BYTES_MAX),
+      )
     })
   }
 
@@ -212,7 +214,7 @@ export class TestGroup implements AsyncDisposable {
     const local: LocalServer | undefined = server && {
       ask: async (requests, options) => {
         const { replica } = server
-        if (replica !== undefined) return await replica.ask(requests, options)
+        if (replica !== undefined) return await replica.server.ask(requests, options)
         return requests.map(() => ({ type: 'failed', why: { code: 'not-leader' } }))
       },
     }

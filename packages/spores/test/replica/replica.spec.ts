@@ -36,8 +36,8 @@ describe('a replica', () => {
     if (server === undefined) throw new Error('no server')
     await group.start(server)
     // No election could finish this soon.
-    await group.until(() => keeperOf(group).isInCharge, 50)
-    expect(keeperOf(group).leader).toBe(server.name)
+    await group.until(() => keeperOf(group).server.isInCharge, 50)
+    expect(keeperOf(group).server.leader).toBe(server.name)
     expect(keeperOf(group).view()).toMatchObject({ leader: server.name, revision: 0n })
   })
 
@@ -56,7 +56,7 @@ describe('a replica', () => {
     if (server === undefined) throw new Error('no server')
     await group.kill(server)
     await group.start(server)
-    await group.until(() => keeperOf(group).isInCharge)
+    await group.until(() => keeperOf(group).server.isInCharge)
     const { items } = keeperOf(group).state.range({ prefix: '' }, { limit: 10 })
     expect(items.map(({ key }) => key)).toEqual(['a'])
   })
@@ -93,8 +93,8 @@ describe('a replica whose disk fails', () => {
     if (failing === undefined) throw new Error('no leader')
     await write(group, 'a')
     failing.disk.fail()
-    expect(failing.replica?.isInCharge).toBe(false)
-    expect(failing.replica?.leader).toBeUndefined()
+    expect(failing.replica?.server.isInCharge).toBe(false)
+    expect(failing.replica?.server.leader).toBeUndefined()
     await group.until(() => group.leader !== undefined)
     await write(group, 'b')
     expect(group.leader).not.toBe(failing)
@@ -107,26 +107,30 @@ describe('requests to a replica', () => {
   it('are answered when they are applied', async () => {
     const group = await begun({ servers: 1 })
     const replica = keeperOf(group)
-    const [opened] = await group.drive(replica.ask([{ type: 'open-session' }], { signal: never() }))
+    const [opened] = await group.drive(
+      replica.server.ask([{ type: 'open-session' }], { signal: never() }),
+    )
     if (opened?.type !== 'session') throw new Error('no session')
     const { session } = opened
     const operation = transact(put('a'))
     const request = { type: 'execute', session, sequence: 1, answeredBelow: 1, operation } as const
-    const [answer] = await group.drive(replica.ask([request], { signal: never() }))
+    const [answer] = await group.drive(replica.server.ask([request], { signal: never() }))
     expect(answer).toMatchObject({ type: 'result', result: { succeeded: true, revision: 1n } })
   })
 
   it('are not accepted if they are already aborted', async () => {
     const group = await begun({ servers: 1 })
     const reason = new Error('too late')
-    const asked = keeperOf(group).ask([{ type: 'members' }], { signal: AbortSignal.abort(reason) })
+    const asked = keeperOf(group).server.ask([{ type: 'members' }], {
+      signal: AbortSignal.abort(reason),
+    })
     await expect(asked).rejects.toBe(reason)
   })
 
   it('reject with the reason when aborted, and leak nothing', async () => {
     const group = await begun({ servers: 1 })
     const given = new AbortController()
-    const asked = keeperOf(group).ask([POLL], { signal: given.signal })
+    const asked = keeperOf(group).server.ask([POLL], { signal: given.signal })
     const reason = new Error('no more')
     given.abort(reason)
     await expect(asked).rejects.toBe(reason)
@@ -136,7 +140,7 @@ describe('requests to a replica', () => {
   it('that are pending when it stops are told that it is no longer a replica', async () => {
     const group = await begun({ servers: 1 })
     const replica = keeperOf(group)
-    const asked = replica.ask([POLL], { signal: never() })
+    const asked = replica.server.ask([POLL], { signal: never() })
     const told = expect(asked).rejects.toThrow(NotKeeperError)
     await replica.stop()
     await told
@@ -147,7 +151,7 @@ describe('requests to a replica', () => {
     const group = await begun({ servers: 1 })
     const poll = { ...POLL, waitMs: 2_000 }
     const begin = group.clock.now()
-    const [answer] = await group.drive(keeperOf(group).ask([poll], { signal: never() }))
+    const [answer] = await group.drive(keeperOf(group).server.ask([poll], { signal: never() }))
     expect(answer).toEqual({ type: 'changes', batches: [], next: 99n })
     const waited = group.clock.now() - begin
     expect(waited).toBeGreaterThanOrEqual(2_000)

@@ -1,78 +1,36 @@
 /**
  * A replica's side of the client protocol, without I/O. It proposes requests, waits until they are
- * applied or a quorum confirms its leadership, and responds. While it leads, it also times leases.
+ * applied or a quorum confirms its leadership, and responds.
+ * While it leads, it also runs the leader's parts: leases, key spaces and extensions.
  */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
-import {
-  LEASES_OPENED_KEY,
-  LEASES_PREFIX,
-  RANGE_ITEMS_MAX,
-  SERVER_TICK_MS,
-} from '../../constants.ts'
-import { LEASE_TTL_MS_MAX, type LeaseClientFrame } from '@mycelium/lease/core'
+import { RANGE_ITEMS_MAX, SERVER_TICK_MS } from '../../constants.ts'
+import type { LeaseClientFrame } from '@mycelium/lease/core'
 import { allowedOperation, type WritePolicy } from './allowed-operation.ts'
 import type { LeaderExtensions } from './leader-extensions.ts'
 import { isStoreOperation } from '../protocol/extensions.ts'
-import { LeaderLeases, type LeaderLeasesPorts } from './leader-leases.ts'
 import type {
-  Candidate,
   Command,
   CommandResult,
   LeaseId,
   MembersChange,
-  MembersView,
-  Operation,
   PrimaryAnswer,
   PrimaryRequest,
 } from '../protocol/model.ts'
 import { commandBytesOf } from '../../wire.ts'
-import {
-  type CommandOutcome,
-  failed,
-  FAILURES,
-  isWritten,
-  NO_EXTENSIONS,
-  NOT_REPLICA,
-} from '../protocol/outcomes.ts'
-import { awaitsLeases, type ServedState } from './served-state.ts'
+import { failed, FAILURES, NO_EXTENSIONS, NOT_REPLICA } from '../protocol/outcomes.ts'
+import type { MembersPort, ServedState, ServerPorts } from './server-ports.ts'
 import type { LeaderSpaces } from './leader-spaces.ts'
-import { TtlClocks } from './ttl-clocks.ts'
+import { LeaderTtlLeases } from './leader-ttl-leases.ts'
+import { LeaseGate } from './lease-gate.ts'
 import { WatchServer } from './watch-server.ts'
 
-export type { ServedState, WritePolicy }
-
-/** The group's membership and its changes. See `leader-membership.ts`. */
-export interface MembersPort {
-  readonly group: string
-  /** True while the group has too few voters to accept writes. */
-  readonly lacksVoters?: boolean
-  view(): MembersView
-  /** Records a node's offer to be a replica. Leader only. */
-  attach(from: NodeId, candidate: Candidate, now: MonotonicMs): void
-  /** Returns the operation that records a change, or the reason for refusing it. Leader only. */
-  change(change: MembersChange): { readonly operation: Operation } | { readonly refused: string }
-}
-
-export interface ServerPorts extends Pick<LeaderLeasesPorts, 'reply'> {
-  /**
-   * Appends a command to this leader's log, in the order of the calls.
-   *
-   * @param bytes - the encoded command, if available
-   */
-  propose(
-    command: Command,
-    bytes: Uint8Array | undefined,
-    settle: (outcome: CommandOutcome) => void,
-  ): void
-  /**
-   * Confirms a linearizable read with a quorum round that starts after the call. `settle` gets true
-   * once everything acknowledged anywhere before the call is applied here, or false if that cannot
-   * be known.
-   */
-  confirm(settle: (isConfirmed: boolean) => void): void
-  answer(key: number, answers: readonly PrimaryAnswer[]): void
-  /** Reports that this replica has started or stopped granting leases, for the lease clients. */
-  inCharge(isInCharge: boolean): void
+export interface ServerDeps {
+  readonly state: ServedState
+  readonly policy: WritePolicy
+  readonly members: MembersPort
+  readonly spaces?: LeaderSpaces
+  readonly extensions?: LeaderExtensions | undefined
 }
 
 export interface Leadership {
@@ -87,8 +45,11 @@ export interface AskedRequest {
   readonly bytes?: Uint8Array
 }
 
+type Respond = (answer: PrimaryAnswer) => void
+type Execute = Extract<PrimaryRequest, { type: 'execute' }>
+
+/** A batch of requests, of which `open` have no response yet. */
 interface Waiting {
-  readonly from: NodeId
   readonly answers: (PrimaryAnswer | undefined)[]
   open: number
 }
@@ -103,23 +64,11 @@ export class PrimaryServer {
   readonly #watches: WatchServer
   readonly #waiting = new Map<number, Waiting>()
   #leadership: Leadership = { isLeader: false, term: 0 }
-  #ttl: TtlClocks | undefined
-  #leases: LeaderLeases | undefined
-  /** After a restore, the time before which no lease is granted. */
-  #leasesFrom: MonotonicMs | undefined
-  /** True from taking charge until the group has enough voters to grant leases. */
-  #awaitsVoters = false
+  /** These two exist from taking charge until leadership is lost. */
+  #ttlLeases: LeaderTtlLeases | undefined
+  #leaseGate: LeaseGate | undefined
 
-  constructor(
-    deps: {
-      readonly state: ServedState
-      readonly policy: WritePolicy
-      readonly members: MembersPort
-      readonly spaces?: LeaderSpaces
-      readonly extensions?: LeaderExtensions | undefined
-    },
-    ports: ServerPorts,
-  ) {
+  constructor(deps: ServerDeps, ports: ServerPorts) {
     this.#state = deps.state
     this.#policy = deps.policy
     this.#members = deps.members
@@ -131,7 +80,7 @@ export class PrimaryServer {
 
   /** True if this replica leads and has applied all entries of earlier terms. */
   get isInCharge(): boolean {
-    return this.#ttl !== undefined
+    return this.#ttlLeases !== undefined
   }
 
   get leader(): NodeId | undefined {
@@ -149,12 +98,10 @@ export class PrimaryServer {
   #lost(): void {
     this.#spaces?.lost()
     this.#extensions?.lost()
-    this.#ttl = undefined
-    this.#leasesFrom = undefined
-    this.#awaitsVoters = false
-    if (this.#leases === undefined) return
-    this.#leases = undefined
-    this.#ports.inCharge(false)
+    const gate = this.#leaseGate
+    this.#ttlLeases = undefined
+    this.#leaseGate = undefined
+    gate?.end()
   }
 
   /**
@@ -166,8 +113,8 @@ export class PrimaryServer {
     const { isLeader, term: ownTerm } = this.#leadership
     const isOwn = isLeader && term === ownTerm
     if (result !== undefined) this.#watches.applied()
-    if (isOwn && this.#ttl === undefined) this.#takeCharge(now)
-    if (result?.type === 'result') this.#watchLeases(result.result, now)
+    if (isOwn && this.#ttlLeases === undefined) this.#takeCharge(now)
+    if (result?.type === 'result') this.#ttlLeases?.applied(result.result, now)
   }
 
   /** Handles the replacement of the state by a snapshot. */
@@ -175,70 +122,16 @@ export class PrimaryServer {
     this.#watches.restored()
   }
 
-  #watchLeases(result: Extract<CommandResult, { type: 'result' }>['result'], now: number): void {
-    if (result.type !== 'granted' || this.#ttl === undefined) return
-    const ttlMs = this.#state.ttlMsOf(result.leaseId)
-    if (ttlMs !== undefined) this.#ttl.granted(result.leaseId, ttlMs, now)
-  }
-
   /**
    * Runs once an entry of this term is applied, and with it all that earlier leaders acknowledged.
    */
   #takeCharge(now: MonotonicMs): void {
-    const isThere = (id: LeaseId): boolean => this.#state.ttlMsOf(id) !== undefined
-    this.#ttl = new TtlClocks(this.#state.leases(), now, isThere)
+    this.#ttlLeases = new LeaderTtlLeases(this.#state, this.#ports, now)
     this.#spaces?.takeCharge(now)
     this.#extensions?.takeCharge(now)
-    this.#beginLeases(now)
-  }
-
-  #beginLeases(now: MonotonicMs): void {
-    this.#awaitsVoters = this.#members.lacksVoters === true
-    if (this.#awaitsVoters) return
-    // After a restore, a lease that the backup does not know of may be held until it expires.
-    if (awaitsLeases(this.#state)) this.#leasesFrom = now + LEASE_TTL_MS_MAX
-    else this.#openLeases(now)
-  }
-
-  #openLater(now: MonotonicMs): void {
-    if (this.#leasesFrom === undefined || now < this.#leasesFrom) return
-    this.#leasesFrom = undefined
-    const { epochFloor } = this.#state
-    const value = new TextEncoder().encode(String(epochFloor))
-    const success = [{ type: 'put', key: LEASES_OPENED_KEY, value } as const]
-    const operation: Operation = { type: 'transact', transaction: { compare: [], success } }
-    const ttl = this.#ttl
-    this.#ports.propose({ type: 'server', operation }, undefined, (outcome) => {
-      if (this.#ttl !== ttl || outcome.kind === 'unknown') return
-      if (isWritten(outcome)) this.#openLeases(now)
-      else this.#leasesFrom = now
-    })
-  }
-
-  #openLeases(now: MonotonicMs): void {
-    const { epochFloor } = this.#state
-    const { items } = this.#state.range({ prefix: LEASES_PREFIX }, { limit: Infinity })
-    const leases: LeaderLeases = new LeaderLeases(
-      {
-        propose: (operation, settle) =>
-          this.#ports.propose({ type: 'server', operation }, undefined, (outcome) => {
-            if (this.#leases === leases && outcome.kind !== 'unknown') {
-              settle(isWritten(outcome))
-            }
-          }),
-        confirm: (then) =>
-          this.#ports.confirm((isConfirmed) => {
-            // A confirmation in a later term says nothing about what this leader promised.
-            if (isConfirmed && this.#leases === leases) then()
-          }),
-        reply: (to, frame) => this.#ports.reply(to, frame),
-        leasesMaxOf: (node) => this.#policy.leasesMaxOf?.(node),
-      },
-      items,
-      { epochFloor, now },
-    )
-    this.#leases = leases
-    this.#ports.inCharge(true)
+    const deps = { state: this.#state, policy: this.#policy, members: this.#members }
+    this.#leaseGate = new LeaseGate(deps, this.#ports)
+    this.#leaseGate.begin(now)
   }
 
   // ---- clients
@@ -246,8 +139,8 @@ export class PrimaryServer {
   /** Handles a batch of one client's requests, which are answered together under the new `key`. */
   request(key: number, from: NodeId, requests: readonly AskedRequest[], now: MonotonicMs): void {
     const answers = requests.map(() => undefined)
-    this.#waiting.set(key, { from, answers, open: requests.length })
-    requests.forEach((asked, at) => this.#one({ key, at, from }, asked, now))
+    this.#waiting.set(key, { answers, open: requests.length })
+    requests.forEach((asked, at) => this.#dispatch({ key, at, from }, asked, now))
     if (requests.length === 0) this.#finish(key)
   }
 
@@ -262,7 +155,7 @@ export class PrimaryServer {
     this.#watches.cancel(key)
   }
 
-  #one(
+  #dispatch(
     { key, at, from }: { readonly key: number; readonly at: number; readonly from: NodeId },
     { request, bytes }: AskedRequest,
     now: MonotonicMs,
@@ -271,20 +164,8 @@ export class PrimaryServer {
     switch (request.type) {
       case 'open-session':
         return this.#propose({ ...request, node: from }, bytes, answer)
-      case 'execute': {
-        // A follower may lack the facts that decide who may write.
-        if (!this.#leadership.isLeader) return answer(this.#notLeader())
-        const allowed = allowedOperation(this.#policy, from, request.operation)
-        if (typeof allowed === 'string') return answer(failed({ code: 'denied', reason: allowed }))
-        if (isStoreOperation(allowed) && !this.#extensions) return answer(NO_EXTENSIONS)
-        if (this.#members.lacksVoters) return answer(failed({ code: 'busy' }))
-        const operation = isStoreOperation(allowed)
-          ? this.#extensions?.stamp(allowed, now)
-          : allowed
-        if (operation === undefined) return answer(failed({ code: 'busy' }))
-        const command = { ...request, operation, type: 'client', node: from } as const
-        return this.#propose(command, operation === request.operation ? bytes : undefined, answer)
-      }
+      case 'execute':
+        return this.#execute({ request, bytes, from }, answer, now)
       case 'range':
         if (!request.isLinearizable) return answer(this.#range(request))
         return this.#ports.confirm((isConfirmed) => {
@@ -302,7 +183,9 @@ export class PrimaryServer {
         return answer({ type: 'members', view: this.#members.view() })
       case 'attach':
         if (!this.#leadership.isLeader) return answer(this.#notLeader())
-        return this.#attach(from, request.candidate, answer, now)
+        if (this.#policy.mayKeep?.(from) === false) return answer(NOT_REPLICA)
+        this.#members.attach(from, request.candidate, now)
+        return answer({ type: 'attached', group: this.#members.group })
       case 'change-members':
         if (!this.#leadership.isLeader) return answer(this.#notLeader())
         return this.#changeMembers(from, request.change, answer)
@@ -315,20 +198,24 @@ export class PrimaryServer {
     }
   }
 
-  #attach(
-    from: NodeId,
-    candidate: Candidate,
-    answer: (what: PrimaryAnswer) => void,
+  #execute(
+    { request, bytes, from }: { request: Execute; bytes: Uint8Array | undefined; from: NodeId },
+    answer: Respond,
     now: MonotonicMs,
   ): void {
-    if (this.#policy.mayKeep?.(from) === false) {
-      return answer(NOT_REPLICA)
-    }
-    this.#members.attach(from, candidate, now)
-    answer({ type: 'attached', group: this.#members.group })
+    // A follower may lack the facts that decide who may write.
+    if (!this.#leadership.isLeader) return answer(this.#notLeader())
+    const allowed = allowedOperation(this.#policy, from, request.operation)
+    if (typeof allowed === 'string') return answer(failed({ code: 'denied', reason: allowed }))
+    if (isStoreOperation(allowed) && !this.#extensions) return answer(NO_EXTENSIONS)
+    if (this.#members.lacksVoters) return answer(failed({ code: 'busy' }))
+    const operation = isStoreOperation(allowed) ? this.#extensions?.stamp(allowed, now) : allowed
+    if (operation === undefined) return answer(failed({ code: 'busy' }))
+    const command = { ...request, operation, type: 'client', node: from } as const
+    return this.#propose(command, operation === request.operation ? bytes : undefined, answer)
   }
 
-  #changeMembers(from: NodeId, change: MembersChange, answer: (what: PrimaryAnswer) => void): void {
+  #changeMembers(from: NodeId, change: MembersChange, answer: Respond): void {
     const denied = this.#policy.membersRefusal(from, change)
     if (denied !== undefined) return answer(failed({ code: 'denied', reason: denied }))
     const outcome = this.#members.change(change)
@@ -342,7 +229,7 @@ export class PrimaryServer {
   #propose(
     command: Extract<Command, { type: 'open-session' | 'client' }>,
     request: Uint8Array | undefined,
-    answer: (what: PrimaryAnswer) => void,
+    answer: Respond,
   ): void {
     if (!this.#leadership.isLeader) return answer(this.#notLeader())
     const bytes = request && commandBytesOf(request, command.node)
@@ -374,20 +261,14 @@ export class PrimaryServer {
    */
   #keepAlive(
     { leaseId, from }: { readonly leaseId: LeaseId; readonly from: NodeId },
-    answer: (what: PrimaryAnswer) => void,
+    answer: Respond,
     now: MonotonicMs,
   ): void {
-    const ttl = this.#ttl
-    if (ttl === undefined) return answer(this.#notLeader())
+    const leases = this.#ttlLeases
+    if (leases === undefined) return answer(this.#notLeader())
     this.#ports.confirm((isConfirmed) => {
-      if (!isConfirmed || this.#ttl !== ttl) return answer(this.#notLeader())
-      if (this.#state.isLeaseOfAnother(leaseId, from)) {
-        return answer(
-          failed({ code: 'denied', reason: `lease ${leaseId} belongs to another node` }),
-        )
-      }
-      const isAlive = ttl.keepAlive(leaseId, this.#state.ttlMsOf(leaseId), now)
-      answer(isAlive ? { type: 'alive' } : failed({ code: 'lease-not-found', leaseId }))
+      const isValid = isConfirmed && this.#ttlLeases === leases
+      answer(isValid ? leases.keepAlive(leaseId, from, now) : this.#notLeader())
     })
   }
 
@@ -399,12 +280,12 @@ export class PrimaryServer {
   // ---- leases
 
   leaseFrame(from: NodeId, frame: LeaseClientFrame, now: MonotonicMs): void {
-    this.#leases?.frame(from, frame, now)
+    this.#leaseGate?.leases?.frame(from, frame, now)
   }
 
   /** Handles a node's disconnection. */
   gone(node: NodeId, now: MonotonicMs): void {
-    this.#leases?.gone(node, now)
+    this.#leaseGate?.leases?.gone(node, now)
   }
 
   // ---- timers
@@ -419,30 +300,16 @@ export class PrimaryServer {
 
   /** Runs the timers. Call it at {@link nextDeadline}. */
   tick(now: MonotonicMs): void {
-    if (this.#awaitsVoters) this.#beginLeases(now)
-    this.#openLater(now)
-    this.#leases?.tick(now)
-    this.#endLeases(now)
+    this.#leaseGate?.tick(now)
+    this.#ttlLeases?.tick(now)
     this.#spaces?.tick(now)
     this.#extensions?.tick(now)
     this.#watches.tick(now)
   }
 
-  #endLeases(now: MonotonicMs): void {
-    const ttl = this.#ttl
-    if (ttl === undefined) return
-    for (const leaseId of ttl.due(now)) {
-      const operation: Operation = { type: 'revoke', leaseId }
-      this.#ports.propose({ type: 'server', operation }, undefined, ({ kind }) => {
-        if (kind === 'applied') ttl.ended(leaseId)
-        else if (kind === 'dropped') ttl.retry(leaseId)
-      })
-    }
-  }
-
   /** Returns the next tick's time. A waiter for a lease is served exactly at its expiry. */
   nextDeadline(now: MonotonicMs): MonotonicMs {
-    return Math.min(now + SERVER_TICK_MS, this.#leases?.nextDeadline() ?? Infinity)
+    return Math.min(now + SERVER_TICK_MS, this.#leaseGate?.leases?.nextDeadline() ?? Infinity)
   }
 
   #answer(key: number, at: number, answer: PrimaryAnswer): void {

@@ -4,7 +4,7 @@ import { POLL_WAIT_MS_MAX } from '../../constants.ts'
 import type { PrimaryAnswer, PrimaryRequest } from '../protocol/model.ts'
 import { failed } from '../protocol/outcomes.ts'
 import { Pollers } from './pollers.ts'
-import type { ServedState } from './served-state.ts'
+import type { ServedState } from './server-ports.ts'
 
 export class WatchServer {
   readonly #state: ServedState

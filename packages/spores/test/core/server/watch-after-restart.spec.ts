@@ -1,7 +1,8 @@
 import type { NodeId } from '@mycelium/interface'
 import { expect, it } from 'vitest'
 import type { PrimaryAnswer } from '../../../src/core/protocol/model.ts'
-import { type MembersPort, PrimaryServer } from '../../../src/core/server/primary-server.ts'
+import type { MembersPort } from '../../../src/core/server/server-ports.ts'
+import { PrimaryServer } from '../../../src/core/server/primary-server.ts'
 import { PrimaryState } from '../../../src/core/state/primary-state.ts'
 import { ALL, Kit, put, transact } from '../state/state-kit.ts'
 
