@@ -144,7 +144,7 @@ const STALL_BUGS: readonly KnownBug[] = [
     name: 'a follower does not take the vote from a leader that reports a hung disk',
     seed: 2,
     file: SEAT,
-    right: "this.absence.reported(theirs?.trouble?.why === 'disk-stuck')",
+    right: "theirs?.trouble?.why === 'disk-stuck' || ",
     wrong: '',
   },
   {
