@@ -7,7 +7,7 @@ import type { Context } from '../context.ts'
 import { withEngine } from '../guest/engine-access.ts'
 import { projectLines } from '../status/project-lines.ts'
 import type { ProjectRecord } from '../store.ts'
-import { type Change, isInterruption } from './journal.ts'
+import { type Change, isInterruption } from './change.ts'
 
 /** How many of the last lines are kept, and how much of each. */
 const LINES_MAX = 1_000

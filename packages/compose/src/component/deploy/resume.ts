@@ -21,10 +21,10 @@ import {
   lastGoodOf,
   type Order,
   sealOf,
-} from './steps.ts'
+} from './apply.ts'
 import { keepingLog } from './log.ts'
 import { mishapOf } from './events.ts'
-import { type Change, end, hasRolledBack, isInterruption } from './journal.ts'
+import { type Change, end, hasRolledBack, isInterruption } from './change.ts'
 
 const RETRY_MS = 5_000
 

@@ -16,7 +16,7 @@ import { obstacleTo } from '../../core/updates/outcomes.ts'
 import type { Call } from '../call.ts'
 import { saveLog } from '../deploy/log.ts'
 import { finishPublishing } from '../deploy/resume.ts'
-import { isInterruption, isUndo } from '../deploy/journal.ts'
+import { isInterruption, isUndo } from '../deploy/change.ts'
 import type { Context } from '../context.ts'
 import { isUnreachable, withEngine, withEngineRetries } from '../guest/engine-access.ts'
 import { guestOf } from '../guest/vm.ts'
@@ -27,7 +27,7 @@ import { drive } from './drive.ts'
 import type { GuardedRun } from './guarded-run.ts'
 import { judge } from './judge.ts'
 import { CANDIDATE_KINDS, type CandidateKind } from './kinds.ts'
-import { reportGuarded, saveGuarded } from './report.ts'
+import { reportGuarded, saveGuarded } from '../deploy/guarded-update.ts'
 
 /** A step that changes something has failed if it takes longer. It may have to build an image. */
 const STEP_MS_MAX = 3_600_000

@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { ComposeFailedError } from '../../errors.ts'
 import type { Call } from '../call.ts'
-import { lastGoodOf } from '../deploy/steps.ts'
+import { lastGoodOf } from '../deploy/apply.ts'
 import { saveLog } from '../deploy/log.ts'
 import { withEngineRetries } from '../guest/engine-access.ts'
 import { awaitBoot } from '../guest/await-boot.ts'

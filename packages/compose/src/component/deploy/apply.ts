@@ -16,7 +16,7 @@ import { endOfChange, fingerprintOf, undoingFailure } from './undo-point.ts'
 import { type Deployment, fieldsOf, parseDeployment, publishPorts, returnTo } from './deployment.ts'
 import type { ProjectRecord } from '../store.ts'
 import { asResumed, type Mishap, mishapOf } from './events.ts'
-import { advance, type Change, end, isInterruption, succeed } from './journal.ts'
+import { advance, type Change, end, isInterruption, succeed } from './change.ts'
 
 /** All that a deploy needs besides its files. It has secrets, so only the guest keeps it. */
 export interface Order {

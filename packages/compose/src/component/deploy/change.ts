@@ -7,7 +7,7 @@ import { isUnreachable } from '../guest/engine-access.ts'
 import { findGuest } from '../guest/vm.ts'
 import { isOutage } from '../project-lock.ts'
 import type { ProjectRecord, Underway } from '../store.ts'
-import { yieldToCommand } from '../updates/report.ts'
+import { yieldToCommand } from './guarded-update.ts'
 import { asResumed, type Ending, mishapOf, successOf } from './events.ts'
 
 /** A change, and the project to which it happens. */
