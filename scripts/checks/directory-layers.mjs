@@ -23,7 +23,43 @@ export const directoryLayers = {
   ],
 
   // compose
-  // (compose entries)
+  'packages/compose/src': [
+    // The core throws the errors, and one of them formats the core's remarks.
+    ['constants', 'errors', 'wait-notice', 'core/.+'],
+    ['engine/', 'read/'],
+    ['local/', 'testing/'],
+    ['index', 'testing'],
+    ['component/'],
+  ],
+  'packages/compose/src/core': [
+    ['model/', 'fair-share', 'progress'],
+    ['apply/', 'data/', 'git/', 'serial/'],
+    ['https/', 'shares/'],
+    ['status/'],
+    ['engine-api/', 'read/', 'updates/'],
+    ['plan/'],
+  ],
+  'packages/compose/src/engine': [
+    ['api/'],
+    ['resources/'],
+    ['data/', 'streams/'],
+    ['apply/', 'status/'],
+    ['project-engine'],
+  ],
+  'packages/compose/src/component': [
+    ['schemas/', 'findings', 'messages', 'settings', 'shared-slots'],
+    ['call', 'client', 'commands', 'content-server', 'find-registries'],
+    ['context', 'namespaced', 'secret', '(?:site-|update-)?store'],
+    ['namespace-rights', 'project-ca', 'project-lock'],
+    ['guest/', 'sandbox/', 'shares/'],
+    ['https/', 'private-networks/', 'serial/'],
+    ['status/'],
+    ['cli/', 'plan/'],
+    ['deploy/'],
+    ['text/', 'updates/'],
+    ['git/', 'handlers/'],
+    ['component', 'index', 'reconciler', 'running', 'service'],
+  ],
 
   // endophyte
   // (endophyte entries)

@@ -20,7 +20,7 @@ import { chosenNameOf } from '../core/model/site.ts'
 import { httpsSetting, httpsSite, httpsWish } from './schemas/https.ts'
 import { DATA_COMMANDS, originalFile } from './schemas/data-commands.ts'
 import { gitInput, gitOrigin } from './schemas/git.ts'
-import { shareName } from './shares/commands.ts'
+import { shareName } from './schemas/share-name.ts'
 import { UPDATE_COMMANDS } from './schemas/update-commands.ts'
 
 /** The key prefix of project records in the shared state. */

@@ -9,7 +9,6 @@ import { toDo } from '@mycelium/interface/errors'
 import type { RegistrySettings } from '../core/model/project-source.ts'
 import { referenceOf } from '../read/find-images.ts'
 import { AUTHORITIES_LENGTH_MAX, REGISTRIES_MAX, REGISTRY } from './schemas/git.ts'
-import type { ProjectOptions } from './cli/deploy/options.ts'
 
 /** Where Docker keeps certificates, in a directory for each registry. */
 export const CERTS_DIRECTORY = '/etc/docker/certs.d'
@@ -21,7 +20,10 @@ const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 /** The name under which the guest gets the CAs of NODE_EXTRA_CA_CERTS. */
 const EXTRA_NAME = 'node-extra-ca-certs.crt'
 
-type Options = Pick<ProjectOptions, 'plainHttp' | 'insecureRegistry'>
+interface Options {
+  readonly plainHttp?: boolean
+  readonly insecureRegistry?: readonly string[]
+}
 type Certificates = Record<string, string>
 
 export interface CertificateSearch {

@@ -12,13 +12,14 @@ import { Finisher } from './deploy/finisher.ts'
 import type { Context } from './context.ts'
 import { MEASURE_MS_MAX } from './status/usage.ts'
 import { withEngine } from './guest/engine-access.ts'
-import type { Follower } from './git/follower.ts'
+import { CANDIDATE_KINDS, type Follower } from './git/follower.ts'
 import { lackingProgramOffers } from './status/git-programs.ts'
 import { findGuest } from './guest/vm.ts'
 import { healthOffer, offeredHealth, signsOffer, watchersOf } from './status/health-offers.ts'
 import type { Prober } from './status/prober.ts'
 import type { ProjectRecord } from './store.ts'
 import { hasJustChanged, offeredFacts } from './status/troubles.ts'
+import { runGuarded } from './updates/guard.ts'
 
 /** The service that each full node running this component announces. */
 const SERVICE = 'mycelium-projects'
@@ -77,7 +78,9 @@ export class Reconciler {
     const { records, membership } = this.#context
     const init = { name: 'projects', intervalMs: POLL_INTERVAL_MS, signal }
     const probing = this.#prober.run(signal)
-    const finisher = new Finisher(this.#context)
+    const finisher = new Finisher(this.#context, (...given) =>
+      runGuarded(...given, CANDIDATE_KINDS),
+    )
     await new ReconcileLoop(this.#context, init).run(async () => {
       const own = records.all.filter(({ keys }) => membership.node in keys)
       finisher.pass(own, signal)

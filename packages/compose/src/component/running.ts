@@ -22,14 +22,16 @@ import {
   removeVolume,
   volumes,
 } from './handlers/data.ts'
-import { deployResuming } from './deploy/handler.ts'
+import { deploy } from './deploy/deploy.ts'
+import { remove } from './deploy/remove.ts'
+import { update } from './deploy/update.ts'
 import { summarize } from './status/describe.ts'
 import { engine } from './handlers/engine.ts'
 import { followFindings } from './status/following.ts'
 import { Follower } from './git/follower.ts'
 import { failover } from './handlers/failover.ts'
 import { exec, logs } from './handlers/inspect.ts'
-import { remove, restart, start, stop, update } from './handlers/lifecycle.ts'
+import { restart, start, stop } from './handlers/lifecycle.ts'
 import { list } from './handlers/list.ts'
 import { plan } from './plan/plan.ts'
 import { certificateAccess, type CertificatesOfProjects } from './https/certificate-access.ts'
@@ -141,7 +143,7 @@ function handlersOf(context: Context, stopped: AbortSignal): Handlers<Commands> 
     'project.passwords': streamed(passwords),
     'project.file': streamed(deployedFile),
     'project.deploy-log': streamed(deployLog),
-    'project.deploy': streamed(deployResuming),
+    'project.deploy': streamed(deploy),
     'project.plan-text': streamed(async (...given) => (await loadText()).planText(...given)),
     'project.deploy-text': streamed(async (...given) => (await loadText()).deployText(...given)),
     'project.plan-git': streamed(async (...given) => (await loadGit()).planGit(...given)),

@@ -10,7 +10,7 @@ import { storedSite } from './schemas/https.ts'
 import { NAMESPACED_PROJECTS } from './namespaced.ts'
 import { guardedChange, projectUpdates } from './schemas/updates.ts'
 
-const pendingSchema = z.looseObject({
+const undoPointSchema = z.looseObject({
   /** The name of the snapshot from before it. */
   snapshot: z.string().optional(),
   /** These are of the engine's fingerprint from before it. */
@@ -22,10 +22,10 @@ const pendingSchema = z.looseObject({
   replacesFailure: z.boolean().optional(),
 })
 
-/** A deploy or an update that has begun, and has neither succeeded nor been undone. */
-export type PendingChange = z.output<typeof pendingSchema>
+/** What was true before a deploy or an update that has neither been applied nor undone. */
+export type UndoPoint = z.output<typeof undoPointSchema>
 
-const underwaySchema = z.looseObject({
+const entrySchema = z.looseObject({
   /** A random id, which the order on the project's disk and the event in the history share. */
   id: z.string(),
   /** `publish` is the rest of a restore or a rollback, once the disk is in place. */
@@ -55,7 +55,7 @@ const underwaySchema = z.looseObject({
 })
 
 /** A change that a command has begun. If nobody holds the project's lock, it was interrupted. */
-export type Underway = z.output<typeof underwaySchema>
+export type JournalEntry = z.output<typeof entrySchema>
 
 const endingSchema = z.object({
   type: z.string(),
@@ -108,8 +108,9 @@ const schema = z.looseObject({
   following: following.optional(),
   /** The `Deployment` that the last deploy or update has replaced, for `rollback --keep-data`. */
   previous: z.unknown().optional(),
-  pending: pendingSchema.optional(),
-  underway: underwaySchema.optional().catch(undefined),
+  pending: undoPointSchema.optional(),
+  /** The journal. `deploy/states.ts` has the states of its entry. */
+  underway: entrySchema.optional().catch(undefined),
   /** A scheduled update. It may have a change in `underway` as its present step. */
   guarded: guardedChange.optional().catch(undefined),
   updates: projectUpdates.optional().catch(undefined),

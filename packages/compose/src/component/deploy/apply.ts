@@ -1,22 +1,22 @@
-/** The part of a deploy or an update that any full node can run, as often as it takes. */
+/** The states `applying` and `verifying`. Any full node can run them, as often as it takes. */
+import { codeOf, NotReadyError } from '@mycelium/component'
+import type { OpenContent, ProjectSource } from '../../core/model/project-source.ts'
 import { rollsBackOnFailure } from '../../core/status/failure-action.ts'
 import { isTroubled } from '../../core/status/project-health.ts'
-import type { OpenContent, ProjectSource } from '../../core/model/project-source.ts'
-import type { ProjectChanges } from '../../engine/apply/apply.ts'
 import { digest } from '../../engine/api/digest.ts'
-import type { ProjectFingerprint } from '../../engine/apply/fingerprint.ts'
+import type { ProjectChanges } from '../../engine/apply/apply.ts'
 import { type Call, SHARED_STATE } from '../call.ts'
 import type { ProjectView } from '../commands.ts'
-import { describeSettled, wayBack } from '../status/describe.ts'
-import { withEngineRetries } from '../guest/engine-access.ts'
-import { explainingFailure, findGuest } from '../guest/vm.ts'
+import { explainingFailure } from '../guest/vm.ts'
 import { publishSite, siteOf } from '../https/sites.ts'
 import { ProjectNetworks } from '../private-networks/membership.ts'
-import { endOfChange, fingerprintOf, undoingFailure } from './undo-point.ts'
-import { type Deployment, fieldsOf, parseDeployment, publishPorts, returnTo } from './deployment.ts'
+import { describeSettled, wayBack } from '../status/describe.ts'
 import type { ProjectRecord } from '../store.ts'
-import { asResumed, type Mishap, mishapOf } from './events.ts'
-import { advance, type Change, end, isInterruption, succeed } from './change.ts'
+import type { Change } from './change.ts'
+import { type Deployment, publishPorts, recordFieldsOf } from './deployment.ts'
+import { asResumed, failureEvent } from './events.ts'
+import { rollBack } from './rollback.ts'
+import { isRecentSnapshot, retireUndoPoint } from './undo-point.ts'
 
 /** All that a deploy needs besides its files. It has secrets, so only the guest keeps it. */
 export interface Order {
@@ -29,133 +29,122 @@ export interface Order {
   readonly isPublished: boolean
 }
 
-/** The record has this digest, since a project's admin must not publish by editing an order. */
+/** The journal has this digest, since a project's admin must not publish by editing an order. */
 export const sealOf = ({ id, deployment, isPublished }: Order): string =>
   digest([id, deployment, isPublished])
 
-/** Replaces the services, and then publishes their ports and names. */
+/** Applies a deploy: it replaces the services, and then publishes their ports and names. */
 export async function applyOrder(
   change: Change,
-  { source, deployment, isPublished, open }: Order & { readonly open: OpenContent },
+  { source, deployment, isPublished }: Order,
+  open: OpenContent,
   call: Call,
 ): Promise<ProjectChanges> {
-  const { context, record } = change
-  const { name } = record
-  const apply = () =>
-    withEngineRetries(context, record, call, (engine, { onProgress }) => {
-      call.waitFor(`the engine of ${name} to apply the project`)
-      const { replacesFailure } = record.pending ?? {}
-      return engine.apply(source, { open, onProgress, replacesFailure, signal: call.signal })
-    }).catch(explainingFailure(context, record, call))
+  const { context, name } = change
+  const replace = () =>
+    change
+      .withEngine(call, (engine, { onProgress }) => {
+        call.waitFor(`the engine of ${name} to apply the project`)
+        const { replacesFailure } = change.record.pending ?? {}
+        return engine.apply(source, { open, onProgress, replacesFailure, signal: call.signal })
+      })
+      .catch(explainingFailure(context, change.record, call))
   const done = await (rollsBackOnFailure(source.model)
-    ? undoingFailure(change, call, apply)
-    : apply())
+    ? withFailureAction(change, call, replace)
+    : replace())
   if (!isPublished) {
     call.waitFor(`the gateways to publish the ports of ${name}`)
-    await publishPorts(context, record, deployment, call)
+    await publishPorts(context, change.record, deployment, call)
   }
   await publishSite(context, name, deployment.https, call)
-  await new ProjectNetworks(context, record).returnTo(deployment.networks, call)
-  const ended = await endOfChange(context, record, call)
+  await new ProjectNetworks(context, change.record).returnTo(deployment.networks, call)
+  const retired = await retireUndoPoint(context, name, call)
   call.waitFor(SHARED_STATE)
-  await markApplied(change, { ...ended, ...fieldsOf(deployment) }, call)
+  await completeApplying(change, { ...retired, ...recordFieldsOf(deployment) }, call)
   return done
 }
 
-/** Replaces the services whose images have changed. */
+/** Applies an update: it replaces the services whose images have changed. */
 export async function applyUpdate(change: Change, call: Call): Promise<string[]> {
-  const { context, record } = change
-  const { replacesFailure } = (await context.records.get(record.name, call)).pending ?? {}
-  const replace = () =>
-    withEngineRetries(context, record, call, (engine) => {
-      call.waitFor(`the engine of ${record.name} to update the images`)
-      return engine.update({ ...call, replacesFailure })
-    }).catch(explainingFailure(context, record, call))
-  const { changes } = await undoingFailure(change, call, replace)
+  const { context, name } = change
+  const { changes } = await withFailureAction(change, call, () =>
+    change
+      .withEngine(call, (engine) => {
+        call.waitFor(`the engine of ${name} to update the images`)
+        return engine.update({ ...call, replacesFailure: change.record.pending?.replacesFailure })
+      })
+      .catch(explainingFailure(context, change.record, call)),
+  )
   // An update does not complete a deploy that has failed.
-  const ended = record.stage === 'deployed' ? await endOfChange(context, record, call) : {}
-  await markApplied(change, ended, call)
+  const isDeployed = change.record.stage === 'deployed'
+  await completeApplying(change, isDeployed ? await retireUndoPoint(context, name, call) : {}, call)
   return changes
 }
 
-async function markApplied(
-  change: Change,
-  fields: Partial<ProjectRecord>,
-  call: Call,
-): Promise<void> {
+function completeApplying(change: Change, fields: Partial<ProjectRecord>, call: Call) {
   const hasReplaced = fields.previous !== undefined || undefined
-  await advance(change, { step: 'applied', hasReplaced }, call, fields)
+  return change.complete('applying', call, fields, { hasReplaced })
 }
 
-/** Waits for the services of an applied change, ends it by their state, and describes them. */
-export async function judge(change: Change, call: Call): Promise<ProjectView> {
-  const { context, underway, isResumed } = change
-  const record = await context.records.get(change.record.name, call)
-  const { name } = record
-  call.waitFor(`the certificates of ${name}`)
-  if (underway.kind === 'deploy' && siteOf(record))
-    await context.sites.untilChecked(name, call.signal)
-  const project = await describeSettled(
-    context,
-    { ...record, underway: undefined, hasFailedChange: undefined },
-    call,
+/**
+ * Runs `replace`. If a service with `failure_action: rollback` fails afterwards, it ends the
+ * change, rolls the project back with its data, and rejects. That needs a recent snapshot, and a
+ * container that has changed.
+ */
+async function withFailureAction<Result>(
+  change: Change,
+  call: Call,
+  replace: () => Promise<Result>,
+): Promise<Result> {
+  const { context, name } = change
+  const { snapshot, containers } = (await change.reload(call)).pending ?? {}
+  if (call.isGuarded || snapshot === undefined || containers === undefined) return await replace()
+  // A deploy that changes nothing may find the undo point of an attempt long ago.
+  if (!(await isRecentSnapshot(context, name, snapshot, call))) return await replace()
+  const [outcome] = await Promise.allSettled([replace()])
+  // Compose itself fails if a service waits for one that does not become healthy.
+  if (outcome.status === 'rejected' && codeOf(outcome.reason) !== 'ERR_COMPOSE_FAILED')
+    throw outcome.reason
+  const failures = await change
+    .withEngine(call, async (engine) => {
+      if ((await engine.fingerprint(call)).containers === containers) return []
+      call.waitFor(`the health checks of ${name}`)
+      return await engine.awaitHealthy(call)
+    })
+    .catch((error: unknown) => {
+      throw outcome.status === 'rejected' ? outcome.reason : error
+    })
+  if (failures.length === 0) {
+    if (outcome.status === 'rejected') throw outcome.reason
+    return outcome.value
+  }
+  const why = failures.join('; ')
+  await change.fail('degraded', call, { hasFailedChange: true })
+  call.onProgress(`rolling back, as failure_action asks: ${why}`)
+  const failed = await rollBack(context, name, snapshot, call)
+  await describeSettled(context, await change.reload(call), call)
+  throw new NotReadyError(
+    `the new version of ${name} has failed, and its file, images and data were rolled back: ${why}`,
+    { fix: `correct it. To look at it: mycelium clone ${name} NEW --from ${failed.name}` },
   )
+}
+
+/** Waits for the services to settle, ends the change by their health, and describes them. */
+export async function verifyServices(change: Change, call: Call): Promise<ProjectView> {
+  const { context, name, entry } = change
+  const record = await change.reload(call)
+  call.waitFor(`the certificates of ${name}`)
+  if (entry.kind === 'deploy' && siteOf(record)) await context.sites.untilChecked(name, call.signal)
+  const asEnded = { ...record, underway: undefined, hasFailedChange: undefined }
+  const project = await describeSettled(context, asEnded, call)
   // Other troubles, such as a share or a gateway that is away, are not the fault of the change.
   if (!project.services.some(({ condition }) => isTroubled(condition) && condition !== 'waiting')) {
-    await succeed(change, call, { hasFailedChange: undefined })
+    await change.complete('verifying', call)
     return project
   }
   // Going back helps only if this change, or an earlier one that failed, has replaced something.
-  const hasFailedChange = record.underway?.hasReplaced ?? record.hasFailedChange
-  const ending = mishapOf(name, underway, 'degraded')
-  await end(change, isResumed ? asResumed(ending) : ending, call, { hasFailedChange })
+  const hasFailedChange = entry.hasReplaced ?? record.hasFailedChange
+  const ending = failureEvent(name, entry, 'degraded')
+  await change.end(change.isResumed ? asResumed(ending) : ending, call, { hasFailedChange })
   return { ...project, notes: [...project.notes, ...(hasFailedChange ? [wayBack(name)] : [])] }
-}
-
-/** Returns the deployment from before the pending change, if that one was complete. */
-export function lastGoodOf({ pending }: ProjectRecord): Deployment | undefined {
-  const deployment = parseDeployment(pending?.deployment)
-  return deployment?.stage === 'deployed' ? deployment : undefined
-}
-
-/** True if the engine has begun the pending change, or cannot say. */
-export function hasTouched(
-  { pending }: ProjectRecord,
-  now: ProjectFingerprint | undefined,
-): boolean {
-  if (now === undefined || now.revertTarget !== pending?.revertTarget) return true
-  // After a deploy by an earlier release, the guest keeps no versions.
-  const keepsTarget = now.revertsTo === undefined || pending.replacesFailure === true
-  return keepsTarget && now.containers !== pending.containers
-}
-
-/** Ends a change that has failed. If it has touched no service, the project is as it was before. */
-export async function fail(change: Change, mishap: Mishap, call: Call): Promise<void> {
-  const { context, underway } = change
-  const record = await context.records.find(change.record.name, call)
-  if (record?.underway?.id !== underway.id) return
-  const { name, previous } = record
-  const before = lastGoodOf(record)
-  const runs = before && (await findGuest(context, record, call))?.state === 'running'
-  const now = runs ? await fingerprintOf(context, record, call) : undefined
-  const isTouched = before && hasTouched(record, now)
-  if (isTouched) call.onProgress(wayBack(name))
-  else if (before) await returnTo(context, record, { ...before, previous }, call)
-  const fields = isTouched ? { hasFailedChange: true } : {}
-  await end(change, mishapOf(name, underway, mishap), call, fields)
-}
-
-/** Runs the first attempt at a change. One that is only interrupted stays under way. */
-export async function attempting<Result>(
-  change: Change,
-  call: Call,
-  work: () => Promise<Result>,
-): Promise<Result> {
-  try {
-    return await work()
-  } catch (error) {
-    // If this fails too, a reconciler takes the change up.
-    if (!isInterruption(error, call)) await fail(change, 'failed', call).catch(() => {})
-    throw error
-  }
 }

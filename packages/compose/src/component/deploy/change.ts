@@ -1,106 +1,146 @@
-/** Marks a change as under way in the project's record, and reports how it ends. See ADR 129. */
+/** Keeps the journal of a change in the project's record, and reports its end. See ADR 129. */
 import { randomUUID } from 'node:crypto'
 import type { AbortOptions } from '@mycelium/interface'
+import type { ProjectEngine } from '../../engine/project-engine.ts'
 import type { Call } from '../call.ts'
 import type { Context } from '../context.ts'
-import { isUnreachable } from '../guest/engine-access.ts'
+import { withEngineRetries } from '../guest/engine-access.ts'
 import { findGuest } from '../guest/vm.ts'
-import { isOutage } from '../project-lock.ts'
-import type { ProjectRecord, Underway } from '../store.ts'
+import type { JournalEntry, ProjectRecord } from '../store.ts'
+import { asResumed, type Ending, type Failure, failureEvent, successEvent } from './events.ts'
 import { yieldToCommand } from './guarded-update.ts'
-import { asResumed, type Ending, mishapOf, successOf } from './events.ts'
+import { isRollbackSnapshot } from './snapshot.ts'
+import { NEXT_STATE, type State, STORED_STEPS } from './states.ts'
 
-/** A change, and the project to which it happens. */
-export interface Change {
+type Fields = Partial<ProjectRecord>
+
+/** A change that is under way. Whoever has one holds the project's lock. */
+export class Change {
   readonly context: Context
-  readonly record: ProjectRecord
-  readonly underway: Underway
   /** True if the command that began it has gone. */
-  readonly isResumed?: boolean
-}
+  readonly isResumed: boolean
+  /** The project's record. Each read and each write of this class renews it. */
+  record: ProjectRecord
+  entry: JournalEntry
 
-/** Begins a change under the project's lock. An interrupted one gets its event first. */
-export async function begin(
-  context: Context,
-  { name }: ProjectRecord,
-  wanted: Pick<Underway, 'kind'> & Partial<Underway>,
-  options: AbortOptions & Pick<Call, 'isGuarded'>,
-): Promise<Change> {
-  const underway = { id: randomUUID(), ...wanted }
-  let before = await context.records.get(name, options)
-  if (!options.isGuarded) before = await yieldToCommand(context, before, wanted.kind, options)
-  const { underway: earlier } = before
-  // A command that tries again keeps what its earlier attempt has reached.
-  if (earlier?.id === underway.id) return { context, record: before, underway: earlier }
-  if (earlier && earlier.kind !== 'publish') {
-    const change = { context, record: before, underway: earlier, isResumed: true }
-    if (await hasRolledBack(change, options)) await succeed(change, options)
-    else await end(change, mishapOf(name, earlier, 'replaced'), options)
+  /** Takes up the change of an entry that the record has already. */
+  constructor(context: Context, record: ProjectRecord, entry: JournalEntry, isResumed = false) {
+    this.context = context
+    this.record = record
+    this.entry = entry
+    this.isResumed = isResumed
   }
-  const record = await context.records.change(before, () => ({ underway }), options)
-  return { context, record, underway }
-}
 
-/** Records how far a deploy or an update has got, in one step with other fields. */
-export async function advance(
-  { context, record }: Change,
-  progress: Pick<Underway, 'step' | 'seal' | 'hasReplaced'>,
-  options: AbortOptions,
-  fields: Partial<ProjectRecord> = {},
-): Promise<ProjectRecord> {
-  const advanced = ({ underway }: ProjectRecord): Partial<ProjectRecord> => ({
-    ...fields,
-    underway: underway && { ...underway, ...progress },
-  })
-  return await context.records.change(record, advanced, options)
-}
+  /** Stores a new entry. A change that it replaces gets its event first. */
+  static async begin(
+    context: Context,
+    name: string,
+    wanted: Pick<JournalEntry, 'kind'> & Partial<JournalEntry>,
+    call: Call,
+  ): Promise<Change> {
+    const entry = { id: randomUUID(), ...wanted }
+    let record = await context.records.get(name, call)
+    if (!call.isGuarded) record = await yieldToCommand(context, record, wanted.kind, call)
+    const { underway: earlier } = record
+    // A command that tries again keeps what its earlier attempt has reached.
+    if (earlier?.id === entry.id) return new Change(context, record, earlier)
+    if (earlier && earlier.kind !== 'publish') {
+      const replaced = new Change(context, record, earlier, true)
+      if (await replaced.hasRolledBack(call)) await replaced.#succeed(call, {})
+      else await replaced.fail('replaced', call)
+    }
+    const change = new Change(context, record, entry)
+    await change.write(() => ({ underway: entry }), call)
+    return change
+  }
 
-/**
- * Ends a change, unless it has ended already. The event comes first, so that a node that dies in
- * between leaves the change to another, which reports it.
- */
-export async function end(
-  { context, record: { name }, underway: { id } }: Change,
-  ending: Ending | undefined,
-  options: AbortOptions,
-  fields: Partial<ProjectRecord> = {},
-): Promise<void> {
-  const record = await context.records.find(name, options)
-  if (record?.underway?.id !== id) return
-  // A guarded change has one event for all of its steps.
-  const event = ending && !record.guarded ? { ...ending, occurrence: id } : undefined
-  if (event) context.history?.record({ ...event, subject: name })
-  const told = event && { ending: { ...event, at: context.clock.unixMs() } }
-  await context.records.change(record, () => ({ underway: undefined, ...told, ...fields }), options)
-}
+  /** The name of the project. */
+  get name(): string {
+    return this.record.name
+  }
 
-/** Ends a change that has done what it was meant to. */
-export async function succeed(
-  change: Change,
-  options: AbortOptions,
-  fields?: Partial<ProjectRecord>,
-): Promise<void> {
-  const { record, underway, isResumed } = change
-  const ending = successOf(record.name, underway)
-  const isLate = ending && isResumed && !underway.isRestored
-  await end(change, isLate ? asResumed(ending) : ending, options, fields)
-}
+  async reload(options: AbortOptions): Promise<ProjectRecord> {
+    return (this.record = await this.context.records.get(this.name, options))
+  }
 
-/** True if an error leaves a change to be finished later, and does not mean that it has failed. */
-export function isInterruption(error: unknown, { signal }: AbortOptions): boolean {
-  return signal?.aborted === true || isOutage(error) || isUnreachable(error)
-}
+  async write(fields: (now: ProjectRecord) => Fields, options: AbortOptions): Promise<void> {
+    this.record = await this.context.records.change(this.record, fields, options)
+  }
 
-/** True if a rollback has reached the guest, whose hosts then finish it whatever happens. */
-export async function hasRolledBack(
-  { context, record, underway }: Change,
-  options: AbortOptions,
-): Promise<boolean> {
-  if (underway.kind !== 'rollback') return false
-  if ((await findGuest(context, record, options))?.isRollingBack) return true
-  const undo = (await context.vmDisks.list(record.name, options)).findLast(isUndo)
-  return undo !== undefined && undo.id !== underway.lastUndo
-}
+  /** Waits for the project's engine, and repeats `work` if the connection breaks. */
+  withEngine<Result>(
+    call: Call,
+    work: (engine: ProjectEngine, call: Call) => Promise<Result>,
+  ): Promise<Result> {
+    return withEngineRetries(this.context, this.record, call, work)
+  }
 
-/** True for the snapshot that a rollback takes first. */
-export const isUndo = ({ reason }: { readonly reason: string }): boolean => reason === 'rollback'
+  /**
+   * Records that the work of a state has succeeded, and enters the next state. The same write
+   * stores `fields` in the record, and `noted` in the entry.
+   */
+  async complete(
+    state: State,
+    options: AbortOptions,
+    fields: Fields = {},
+    noted: Pick<JournalEntry, 'seal' | 'hasReplaced'> = {},
+  ): Promise<void> {
+    const next = NEXT_STATE[state]
+    if (next === 'ended') await this.#succeed(options, { hasFailedChange: undefined })
+    else if (next === 'publishing') {
+      // The rollback gets its event now, so the publishing has an entry of its own.
+      const entry = { id: randomUUID(), kind: 'publish', details: this.entry.details } as const
+      await this.#succeed(options, { underway: entry, hasFailedChange: undefined })
+      this.entry = entry
+    } else {
+      const progress = { step: STORED_STEPS[next], ...noted }
+      await this.write(
+        ({ underway }) => ({ ...fields, underway: underway && { ...underway, ...progress } }),
+        options,
+      )
+      this.entry = { ...this.entry, ...progress }
+    }
+  }
+
+  /** Ends a change that has not done what it was meant to. */
+  async fail(failure: Failure, options: AbortOptions, fields: Fields = {}): Promise<void> {
+    await this.end(failureEvent(this.name, this.entry, failure), options, fields)
+  }
+
+  async #succeed(options: AbortOptions, fields: Fields): Promise<void> {
+    const ending = successEvent(this.name, this.entry)
+    const isLate = ending && this.isResumed && !this.entry.isRestored
+    await this.end(isLate ? asResumed(ending) : ending, options, fields)
+  }
+
+  /**
+   * Removes the entry, unless the change has ended already. The event comes first, so that a node
+   * that dies in between leaves the change to another, which reports it.
+   */
+  async end(ending: Ending | undefined, options: AbortOptions, fields: Fields): Promise<void> {
+    if (!(await this.isUnderway(options))) return
+    const { history, clock } = this.context
+    // A guarded update has one event for all of its steps.
+    const event = ending && !this.record.guarded && { ...ending, occurrence: this.entry.id }
+    if (event) history?.record({ ...event, subject: this.name })
+    const told = event && { ending: { ...event, at: clock.unixMs() } }
+    await this.write(() => ({ underway: undefined, ...told, ...fields }), options)
+  }
+
+  /** Reloads the record, and says whether it still has this change's entry. */
+  async isUnderway(options: AbortOptions): Promise<boolean> {
+    const record = await this.context.records.find(this.name, options)
+    if (record?.underway?.id !== this.entry.id) return false
+    this.record = record
+    return true
+  }
+
+  /** True if a rollback has reached the guest, whose hosts then finish it whatever happens. */
+  async hasRolledBack(options: AbortOptions): Promise<boolean> {
+    const { context, entry } = this
+    if (entry.kind !== 'rollback') return false
+    if ((await findGuest(context, this.record, options))?.isRollingBack) return true
+    const last = (await context.vmDisks.list(this.name, options)).findLast(isRollbackSnapshot)
+    return last !== undefined && last.id !== entry.lastUndo
+  }
+}

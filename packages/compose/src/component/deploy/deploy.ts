@@ -1,49 +1,49 @@
 /**
- * Deploys a project. It prepares the guest, and stores an order on its disk, which any full node
- * can then carry out. Each step checks the current state, so a new deploy completes a failed one.
+ * Deploys a project, in the states of `states.ts`. Each step checks what is there already, so a new
+ * deploy completes a failed one.
  */
+import { randomUUID } from 'node:crypto'
 import { NotReadyError } from '@mycelium/component'
-import { joinClauses } from '@mycelium/interface/errors'
-import { optionalPortsOf } from '../../core/status/client-view.ts'
+import { joinClauses, messageOf } from '@mycelium/interface/errors'
+import { pause } from '@mycelium/interface/system'
 import { wantedImages } from '../../core/apply/guest-model.ts'
 import type { OpenContent, ProjectSource } from '../../core/model/project-source.ts'
+import { Progress } from '../../core/progress.ts'
+import { optionalPortsOf } from '../../core/status/client-view.ts'
 import { candidatesOf } from '../../core/status/web-links.ts'
 import type { ProjectEngine } from '../../engine/project-engine.ts'
-import { type Call, SHARED_STATE } from '../call.ts'
-import { applyOrder, attempting, judge, type Order, sealOf } from './apply.ts'
-import { keepingLog } from './log.ts'
-import { finishPublishing } from './resume.ts'
-import { advance, begin, type Change } from './change.ts'
+import { type Call, contentsOf, notingProgress, SHARED_STATE } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
-import { isUnreachable, withEngineRetries } from '../guest/engine-access.ts'
-import { setFollowing } from './following.ts'
-import type { Following, GitOrigin } from '../schemas/git.ts'
+import { isUnreachable } from '../guest/engine-access.ts'
 import { closeSite, prepareProxy } from '../https/sites.ts'
-import { LOCAL_HOST, sourceOf, type Survey, survey } from '../plan/plan.ts'
-import { ProjectNetworks } from '../private-networks/membership.ts'
+import { computePlan, LOCAL_HOST, type Plan, sourceOf } from '../plan/plan.ts'
 import { shapeOf } from '../plan/similar-projects.ts'
-import { moveBridge } from './move-bridge.ts'
-import { prepareGuest } from './prepare-guest.ts'
-import { beginChange } from './undo-point.ts'
-import { type Deployment, publishPorts } from './deployment.ts'
+import { ProjectNetworks } from '../private-networks/membership.ts'
+import { isOutage, withProjectLock } from '../project-lock.ts'
+import type { Following, GitOrigin } from '../schemas/git.ts'
 import type { ProjectRecord } from '../store.ts'
+import { applyOrder, type Order, sealOf, verifyServices } from './apply.ts'
+import { awaitPorts } from './await-ports.ts'
+import { Change } from './change.ts'
+import { type Deployment, publishPorts } from './deployment.ts'
+import { handlingErrors } from './failure.ts'
+import { setFollowing } from './following.ts'
+import { keepingLog } from './log.ts'
+import { moveBridge, prepareGuest } from './prepare-guest.ts'
+import { finishPublishing } from './resume.ts'
+import { saveUndoPoint } from './undo-point.ts'
 
-/** What the phases of one deploy share. */
-interface Run {
-  readonly context: Context
-  readonly input: Input<'project.deploy'>
-  readonly call: Call
-  readonly found: Survey
-  readonly git: GitOrigin | undefined
-  /** The project's record, as the last phase has left it. */
-  record: ProjectRecord
-}
+/** The most consecutive attempts that get no further than an earlier one. */
+const ATTEMPTS_MAX = 8
+const RETRY_MS = 2_000
 
-/** What all attempts of one command share. */
-export interface Deploying {
-  /** The id of its change. */
-  readonly id: string
+type Request = Input<'project.deploy'>
+type Deployed = Result<'project.deploy'>
+
+/** Where a project comes from. */
+interface Origin {
+  /** Streams the contents of its files. */
   readonly open: OpenContent
   /** True if the node has read the project from its text. */
   readonly isText?: boolean
@@ -52,71 +52,91 @@ export interface Deploying {
   readonly following?: Following | undefined
 }
 
+/** Handles the command. The wait for the ports holds no lock, so it blocks no other command. */
 export async function deploy(
   context: Context,
-  input: Input<'project.deploy'>,
+  input: Request,
   call: Call,
-  { open, git, following, ...wanted }: Deploying,
-): Promise<Result<'project.deploy'>> {
-  await finishPublishing(context, input.name, call)
-  const found = await survey(context, input, call)
-  if (found.lacks.length > 0) throw new NotReadyError(joinClauses(...found.lacks))
-  await prepareProxy(found.record, input.source.https, call)
-  const stored = await context.records.create(found.record, call)
-  const record = call.isGuarded ? stored : await setFollowing(context, stored, following, call)
-  const underway = { ...wanted, kind: 'deploy', commit: git?.commit } as const
-  const change = await begin(context, record, underway, call)
-  return await keepingLog(change, call, (own) =>
-    attempting(change, own, () =>
-      carryOut({ context, input, call: own, found, record, git }, change, open),
-    ),
+  origin: Origin = { open: contentsOf(call) },
+): Promise<Deployed> {
+  const id = randomUUID()
+  const done = await lockedWithRetries(context, input.name, call, (own) =>
+    deployOnce(context, input, own, { id, ...origin }),
   )
+  return { ...done, project: await awaitPorts(context, done.project, input.source.ports, call) }
 }
 
-async function carryOut(
-  run: Run,
-  change: Change,
-  open: OpenContent,
-): Promise<Result<'project.deploy'>> {
-  const { context, input, call, found } = run
-  await prepare(run)
-  const joined = await new ProjectNetworks(context, run.record).join(input, call)
-  const source = await sourceWithAddress(run, joined.input)
-  const bridge = await moveBridge(context, run.record, source, call)
-  const order = { ...publicationOf(run, joined.attachments), id: change.underway.id, source }
-  await withEngineRetries(context, run.record, call, (engine) =>
-    engine.saveDocument('order', order, call),
-  )
-  call.waitFor(SHARED_STATE)
-  const ordered = { step: 'ordered', seal: sealOf(order) } as const
-  const record = await advance(change, ordered, call, { stage: 'deploying' })
-  const { changes, conflicts } = await applyOrder({ ...change, record }, { ...order, open }, call)
-  const project = await judge(change, call)
+/** Makes one attempt, under the project's lock. All attempts of a command have the same `id`. */
+export async function deployOnce(
+  context: Context,
+  input: Request,
+  given: Call,
+  { open, git, following, ...entry }: Origin & { readonly id: string },
+): Promise<Deployed> {
+  await finishPublishing(context, input.name, given)
+  const { record, plan } = await computePlan(context, input, given)
+  if (plan.lacks.length > 0) throw new NotReadyError(joinClauses(...plan.lacks))
+  await prepareProxy(record, input.source.https, given)
+  // The undo point must describe the project as it is now, before this deploy writes to the record.
+  const before = await context.records.create(record, given)
+  if (!given.isGuarded) await setFollowing(context, before, following, given)
+  const wanted = { ...entry, kind: 'deploy', commit: git?.commit } as const
+  const change = await Change.begin(context, input.name, wanted, given)
+
+  const runStates = async (call: Call): Promise<Deployed> => {
+    // Preparing. It ends with an order on the guest's disk, from which any full node can go on.
+    await change.write((now) => resourcesOf(input, plan, now), call)
+    await closeSite(context, { record: change.record, lan: plan.lan }, input.source.https, call)
+    await prepareGuest(change, plan, input.wishes, call)
+    if (await wouldChange(change, plan, call)) await saveUndoPoint(context, before, 'deploy', call)
+    const joined = await new ProjectNetworks(context, change.record).join(input, call)
+    const source = await sourceWithAddress(change, joined.input, plan, call)
+    const bridge = await moveBridge(change, source, call)
+    const publication = publicationOf(input, plan, { git, networks: joined.attachments })
+    const order = { ...publication, id: change.entry.id, source }
+    await change.withEngine(call, (engine) => engine.saveDocument('order', order, call))
+    call.waitFor(SHARED_STATE)
+    await change.complete('preparing', call, { stage: 'deploying' }, { seal: sealOf(order) })
+
+    // Applying and verifying. A node that resumes the deploy calls the same two functions.
+    const { changes, conflicts } = await applyOrder(change, order, open, call)
+    const project = await verifyServices(change, call)
+    return {
+      project: { ...project, notes: [...conflicts, ...bridge.conflicts, ...project.notes] },
+      changes: [...plan.changes, ...bridge.changes, ...changes],
+    }
+  }
+  return await keepingLog(change, given, (call) => handlingErrors(change, call, runStates))
+}
+
+/** Returns the fields that record which shares, serial devices and web ports the project uses. */
+function resourcesOf(input: Request, { serial }: Plan, now: ProjectRecord): Partial<ProjectRecord> {
+  const source = sourceOf(input, '')
   return {
-    project: { ...project, notes: [...conflicts, ...bridge.conflicts, ...project.notes] },
-    changes: [...found.changes, ...bridge.changes, ...changes],
+    ...sharesOf(input, now.shares),
+    serialDevices: serial.devices,
+    // A port may pass all that it gets on to a serial device.
+    httpCandidates: serial.devices?.length ? [] : candidatesOf(source, now.httpCandidates),
   }
 }
 
-/** Records what the project uses, closes an old site, readies the guest, and begins the change. */
-async function prepare(run: Run): Promise<void> {
-  const { context, input, call, found } = run
-  const source = sourceOf(input, '')
-  const record = await context.records.change(
-    run.record,
-    (now) => ({
-      ...sharesOf(input, now.shares),
-      serialDevices: found.serial.devices,
-      // A port may pass all that it gets on to a serial device.
-      httpCandidates: found.serial.devices?.length ? [] : candidatesOf(source, now.httpCandidates),
+/** Returns false if the project is new, or if its ports and its engine would stay as they are. */
+async function wouldChange(change: Change, plan: Plan, call: Call): Promise<boolean> {
+  if (plan.vm === undefined || change.record.stage === 'new') return false
+  if (!plan.isPublished) return true
+  const source = sourceOf(plan.networks.input, plan.host ?? '', plan.lan)
+  const ask = async (engine: ProjectEngine): Promise<boolean> =>
+    (await engine.preview(source, call)).changes.length > 0 ||
+    // A preview does not pull.
+    (wantedImages(source).some(({ policy }) => policy === 'always') &&
+      (await engine.wouldUpdate({ ...call, policy: 'always' })))
+  return await change.withEngine(call, (engine) =>
+    ask(engine).catch((error: unknown) => {
+      if (isUnreachable(error)) throw error
+      // The deploy itself reports what is wrong.
+      return true
     }),
-    call,
   )
-  run.record = record
-  await closeSite(context, { ...found, record }, input.source.https, call)
-  await prepareGuest(context, { ...found, record }, input.wishes, call)
-  if (await wouldChange(context, found.networks.input, found, call))
-    await beginChange(context, found.record, 'deploy', call)
 }
 
 /**
@@ -124,13 +144,13 @@ async function prepare(run: Run): Promise<void> {
  * need an address or a route first.
  */
 async function sourceWithAddress(
-  { context, call, found, record }: Run,
-  input: Input<'project.deploy'>,
+  { context, record }: Change,
+  input: Request,
+  { host, ports, settings, shares }: Plan,
+  call: Call,
 ): Promise<ProjectSource> {
-  const { mounts, servers, spareServers, lacksRoute } = found.shares
-  let { host } = found
+  const { mounts, servers, spareServers, lacksRoute } = shares
   if (host === undefined || lacksRoute) {
-    const { ports, settings } = found
     const early = { ports, isShared: settings.isShared, outgoing: [...servers, ...spareServers] }
     call.waitFor(`the gateways to publish the ports of ${record.name}`)
     const published = await publishPorts(context, record, early, call)
@@ -141,10 +161,11 @@ async function sourceWithAddress(
 
 /** Returns what the deploy sets outside the project's disk once the services have changed. */
 function publicationOf(
-  { input, found, git }: Run,
-  networks: Deployment['networks'],
+  input: Request,
+  plan: Plan,
+  { git, networks }: Pick<Deployment, 'git' | 'networks'>,
 ): Pick<Order, 'deployment' | 'isPublished'> {
-  const { host, ports, lacksAddress, settings, shares } = found
+  const { host, ports, lacksAddress, settings, shares } = plan
   const deployment: Deployment = {
     ...{ stage: 'deployed', ports, outgoing: shares.servers, networks, lacksAddress },
     isShared: settings.isShared,
@@ -154,32 +175,8 @@ function publicationOf(
     git,
     optionalPorts: optionalPortsOf(input.source.model),
   }
-  const isPublished = (host === undefined || found.isPublished) && shares.spareServers.length === 0
+  const isPublished = (host === undefined || plan.isPublished) && shares.spareServers.length === 0
   return { deployment, isPublished }
-}
-
-/** Returns false if the project is new, or if its ports and its engine would stay as they are. */
-async function wouldChange(
-  context: Context,
-  input: Input<'project.deploy'>,
-  { record, vm, host = '', lan, isPublished }: Survey,
-  call: Call,
-): Promise<boolean> {
-  if (vm === undefined || record.stage === 'new') return false
-  if (!isPublished) return true
-  const source = sourceOf(input, host, lan)
-  const ask = async (engine: ProjectEngine): Promise<boolean> =>
-    (await engine.preview(source, call)).changes.length > 0 ||
-    // A preview does not pull.
-    (wantedImages(source).some(({ policy }) => policy === 'always') &&
-      (await engine.wouldUpdate({ ...call, policy: 'always' })))
-  return await withEngineRetries(context, record, call, (engine) =>
-    ask(engine).catch((error: unknown) => {
-      if (isUnreachable(error)) throw error
-      // The deploy itself reports what is wrong.
-      return true
-    }),
-  )
 }
 
 /**
@@ -187,9 +184,46 @@ async function wouldChange(
  * @param stillUsed - the shares of services that have not been replaced yet
  */
 function sharesOf(
-  { source: { shares = [], sharePaths } }: Input<'project.deploy'>,
+  { source: { shares = [], sharePaths } }: Request,
   stillUsed: readonly string[] = [],
 ): Pick<ProjectRecord, 'shares' | 'sharePaths'> {
   const names = [...new Set([...stillUsed, ...shares.map(({ name }) => name)])]
   return { shares: names.length > 0 ? names : undefined, sharePaths }
+}
+
+/**
+ * Runs an attempt under the project's lock, and again after an outage of the shared state. On an
+ * overloaded machine, leases expire and elections fail without any fault, and a first deploy is
+ * what overloads it. An outage before the first attempt has the lock fails at once.
+ */
+async function lockedWithRetries(
+  context: Context,
+  name: string,
+  call: Call,
+  attempt: (call: Call) => Promise<Deployed>,
+): Promise<Deployed> {
+  const progress = new Progress()
+  const watched = notingProgress(call, progress)
+  let hasBegun = false
+  const begin = (own: Call): Promise<Deployed> => {
+    hasBegun = true
+    context.failedDeploys.delete(name)
+    return attempt(own)
+  }
+  for (let attempts = 1; ; attempts++) {
+    const before = progress.count
+    try {
+      return await withProjectLock(context, name, watched, begin, 'interrupt')
+    } catch (error) {
+      call.signal.throwIfAborted()
+      if (progress.count > before) attempts = 1
+      if (!hasBegun) throw error
+      if (attempts === ATTEMPTS_MAX || !isOutage(error)) {
+        context.failedDeploys.set(name, messageOf(error).replace(/\n.*/s, ''))
+        throw error
+      }
+    }
+    call.onProgress(`the shared state did not answer in time; continuing with ${name}`)
+    await pause(RETRY_MS, call.signal, context.clock)
+  }
 }

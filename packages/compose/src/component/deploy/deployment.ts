@@ -1,9 +1,11 @@
-/** What a deploy sets outside the project's disk. Snapshots and backups store it with the disk. */
+/**
+ * A deployment is what a deploy sets outside the project's disk: ports, names, private networks and
+ * some fields of the record. Snapshots and backups store it with the disk.
+ */
 import type { AbortOptions } from '@mycelium/interface'
 import { LAN_COMMANDS } from '@mycelium/lan'
 import { attachment } from '@mycelium/names'
 import * as z from 'zod'
-import type { ProjectFingerprint } from '../../engine/apply/fingerprint.ts'
 import type { Context } from '../context.ts'
 import { gitOrigin } from '../schemas/git.ts'
 import { storedSite } from '../schemas/https.ts'
@@ -45,7 +47,7 @@ export const parseDeployment = (value: unknown): Deployment | undefined =>
 export const parseDetails = (value: unknown): Details | undefined =>
   detailsSchema.safeParse(value).data
 
-export async function detailsOf(
+export async function readDetails(
   context: Context,
   record: ProjectRecord,
   options: AbortOptions,
@@ -53,20 +55,12 @@ export async function detailsOf(
   const { previous, updates: { schedule: own = {} } = {} } = record
   // The disk is ahead of the record and the ports until they are published.
   const due = record.underway?.kind === 'publish' && parseDetails(record.underway.details)
-  const details = due || { ...(await deploymentOf(context, record, options)), previous }
+  const details = due || { ...(await readDeployment(context, record, options)), previous }
   return { ...details, schedule: own }
 }
 
-/** Returns the deployment that belongs to the version to which the engine would revert now. */
-export function revertedDeployment(
-  { pending, previous }: ProjectRecord,
-  now: ProjectFingerprint | undefined,
-): Deployment | undefined {
-  const isNewer = pending !== undefined && pending.revertTarget !== now?.revertTarget
-  return parseDeployment(isNewer ? pending.deployment : previous)
-}
-
-export async function deploymentOf(
+/** Returns the deployment that is in effect now. */
+export async function readDeployment(
   context: Context,
   record: ProjectRecord,
   options: AbortOptions,
@@ -78,25 +72,30 @@ export async function deploymentOf(
 }
 
 /** Returns the fields of a record. Those that the deployment lacks are cleared. */
-export function fieldsOf(deployment: Deployment): Partial<ProjectRecord> {
+export function recordFieldsOf(deployment: Deployment): Partial<ProjectRecord> {
   const { stage, isShared, lacksAddress, shape, https, shares, sharePaths, git } = deployment
   const { optionalPorts } = deployment
   return { stage, isShared, lacksAddress, shape, https, shares, sharePaths, git, optionalPorts }
 }
 
 /** Makes the record and the published ports those of an earlier deployment. */
-export async function returnTo(
+export async function returnToDeployment(
   context: Context,
   record: ProjectRecord,
   details: Details,
   options: Parameters<typeof returnToSite>[2],
 ): Promise<void> {
-  const present = await deploymentOf(context, record, options)
+  const present = await readDeployment(context, record, options)
   if (JSON.stringify(publicationOf(details)) !== JSON.stringify(publicationOf(present)))
     await publishPorts(context, record, details, options)
   const https = await returnToSite(context, { ...details, name: record.name }, options)
   await new ProjectNetworks(context, record).returnTo(details.networks, options)
-  const fields = { ...fieldsOf(details), https, previous: details.previous, pending: undefined }
+  const fields = {
+    ...recordFieldsOf(details),
+    https,
+    previous: details.previous,
+    pending: undefined,
+  }
   await context.records.change(record, () => fields, options)
 }
 

@@ -2,14 +2,14 @@
 import type { NewEvent } from '@mycelium/component'
 import { utcText } from '../../core/updates/outcomes.ts'
 import { shortCommit } from '../../core/git/address.ts'
-import type { Underway } from '../store.ts'
+import type { JournalEntry } from '../store.ts'
 
 export type Ending = Pick<NewEvent, 'type' | 'message' | 'isTrouble'>
 
 /** How a change has ended, if not as it was meant to. */
-export type Mishap = 'failed' | 'degraded' | 'dropped' | 'undone' | 'replaced'
+export type Failure = 'failed' | 'degraded' | 'dropped' | 'undone' | 'replaced'
 
-const MISHAPS: Readonly<Record<Mishap, string>> = {
+const FAILURES: Readonly<Record<Failure, string>> = {
   failed: 'failed',
   degraded: 'ended with a failed service',
   dropped: 'was interrupted before it changed services or data',
@@ -18,23 +18,24 @@ const MISHAPS: Readonly<Record<Mishap, string>> = {
 }
 const RESUMED = ' The network finished that after an interruption.'
 
-function nounOf({ kind, isRestored }: Underway): string {
+function nounOf({ kind, isRestored }: JournalEntry): string {
   if (kind === 'deploy' || kind === 'update') return kind
   return isRestored ? 'restore' : 'rollback'
 }
 
-const fromOf = ({ commit }: Underway): string =>
+const fromOf = ({ commit }: JournalEntry): string =>
   commit === undefined ? '' : ` from commit ${shortCommit(commit)}`
 
-export function mishapOf(name: string, change: Underway, mishap: Mishap): Ending {
+export function failureEvent(name: string, change: JournalEntry, failure: Failure): Ending {
   const noun = nounOf(change)
-  const what = change.kind === 'publish' ? 'could not publish its ports and names' : MISHAPS[mishap]
-  const type = `project.${noun}-${mishap === 'undone' ? mishap : 'failed'}`
+  const what =
+    change.kind === 'publish' ? 'could not publish its ports and names' : FAILURES[failure]
+  const type = `project.${noun}-${failure === 'undone' ? failure : 'failed'}`
   return { type, isTrouble: true, message: `The ${noun} of ${name}${fromOf(change)} ${what}.` }
 }
 
 /** Returns undefined for the publishing after a rollback, which has had its event. */
-export function successOf(name: string, change: Underway): Ending | undefined {
+export function successEvent(name: string, change: JournalEntry): Ending | undefined {
   const { kind, to, isToNewer, isRestored, isText } = change
   const said = (type: string, what: string): Ending => ({
     type,

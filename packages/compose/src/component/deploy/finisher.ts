@@ -1,12 +1,11 @@
-/** Takes up the changes of projects whose command has gone. */
+/** Looks for journal entries whose command has gone, and resumes them. */
 import { codeOf } from '@mycelium/component'
 import { pause } from '@mycelium/interface/system'
 import { type Call, localCall } from '../call.ts'
 import type { Context } from '../context.ts'
 import { withProjectLock } from '../project-lock.ts'
 import type { ProjectRecord } from '../store.ts'
-import { runGuarded } from '../updates/guard.ts'
-import { finishChange } from './resume.ts'
+import { resumeChange } from './resume.ts'
 
 /** The pause after an attempt, in which other commands get the lock. */
 const RETRY_MS = 5_000
@@ -22,13 +21,16 @@ interface Attempt {
 /** Every node with a project's key tries, and the project's lock chooses one. */
 export class Finisher {
   readonly #context: Context
+  readonly #runGuarded: typeof resumeChange
   /** The running attempts, by project id. */
   readonly #attempts = new Map<string, Attempt>()
   /** The occurrences of the events that the records had in the last pass. */
   #seen = new Set<string>()
 
-  constructor(context: Context) {
+  /** @param runGuarded - runs an unattended update, which has a state machine of its own */
+  constructor(context: Context, runGuarded: typeof resumeChange) {
     this.#context = context
+    this.#runGuarded = runGuarded
   }
 
   /** Starts an attempt for each change that is under way. It does not wait for them. */
@@ -61,7 +63,7 @@ export class Finisher {
       using call = localCall(AbortSignal.any([yielded, stopped]), clock)
       const finish = async (own: Call): Promise<void> => {
         const { guarded } = await context.records.get(name, own)
-        await (guarded ? runGuarded : finishChange)(context, name, own)
+        await (guarded ? this.#runGuarded : resumeChange)(context, name, own)
       }
       await withProjectLock(context, name, call, finish, 'fail')
     } catch (error) {

@@ -18,14 +18,14 @@ export async function setFollowing(
   record: ProjectRecord,
   wanted: Following | undefined,
   call: Call,
-): Promise<ProjectRecord> {
+): Promise<void> {
   let following = wanted
   if (wanted?.setBy !== undefined) {
     const caller = { name: wanted.setBy, keyHash: call.actor?.keyHash ?? '' }
     await delegate(context, { id: wanted.id, purpose: purposeOf(record) }, caller, call)
     following = { ...wanted, isDelegated: true }
   } else await endFollowing(context, record, call)
-  return await context.records.change(record, () => ({ following }), call)
+  await context.records.change(record, () => ({ following }), call)
 }
 
 /** Ends the delegation of a project, if it has one. */

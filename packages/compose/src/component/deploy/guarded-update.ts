@@ -1,4 +1,7 @@
-/** Ends guarded changes. Each gets exactly one event, whichever node tells the history. */
+/**
+ * Stores and ends a guarded change: an unattended update, which `../updates/` runs as a series of
+ * the changes of this directory. It gets exactly one event, whichever node tells the history.
+ */
 import type { AbortOptions } from '@mycelium/interface'
 import { within } from '@mycelium/interface/system'
 import { endAs, type GuardedChange } from '../../core/updates/guarded-change.ts'
@@ -6,7 +9,7 @@ import { eventTypeOf, outcomesAfter, withRejected } from '../../core/updates/out
 import { windowOf } from '../../core/updates/schedule.ts'
 import type { Context } from '../context.ts'
 import { withEngine } from '../guest/engine-access.ts'
-import type { ProjectRecord, Underway } from '../store.ts'
+import type { ProjectRecord, JournalEntry } from '../store.ts'
 import { type ImagesCheck, storedSystem } from '../schemas/updates.ts'
 import { changeUpdates } from '../update-store.ts'
 
@@ -55,7 +58,7 @@ export async function reportGuarded(
 export async function yieldToCommand(
   context: Context,
   before: ProjectRecord,
-  kind: Underway['kind'],
+  kind: JournalEntry['kind'],
   options: AbortOptions,
 ): Promise<ProjectRecord> {
   let record = before

@@ -7,7 +7,8 @@ import type { Context } from '../context.ts'
 import { withEngine } from '../guest/engine-access.ts'
 import { projectLines } from '../status/project-lines.ts'
 import type { ProjectRecord } from '../store.ts'
-import { type Change, isInterruption } from './change.ts'
+import type { Change } from './change.ts'
+import { errorKindOf } from './failure.ts'
 
 /** How many of the last lines are kept, and how much of each. */
 const LINES_MAX = 1_000
@@ -16,12 +17,13 @@ const SAVE_MS_MAX = 60_000
 
 /** Runs `work`, and stores its progress and its outcome. A failure to store them is ignored. */
 export async function keepingLog<Result extends { readonly project: ProjectView }>(
-  { context, record }: Change,
+  change: Change,
   call: Call,
   work: (call: Call) => Promise<Result>,
 ): Promise<Result> {
   const lines: string[] = []
-  const save = (last: readonly string[]) => saveLog(context, record, [...lines, ...last], call)
+  const save = (last: readonly string[]) =>
+    saveLog(change.context, change.record, [...lines, ...last], call)
   const onProgress = (line: string): void => {
     if (lines.push(line.slice(0, LINE_LENGTH_MAX)) > LINES_MAX) lines.shift()
     call.onProgress(line)
@@ -31,7 +33,8 @@ export async function keepingLog<Result extends { readonly project: ProjectView 
     await save(projectLines(result.project))
     return result
   } catch (error) {
-    if (!isInterruption(error, call)) await save(`error: ${messageOf(error)}`.split('\n'))
+    if (errorKindOf(error, call) !== 'interruption')
+      await save(`error: ${messageOf(error)}`.split('\n'))
     throw error
   }
 }

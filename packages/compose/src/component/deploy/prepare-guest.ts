@@ -1,17 +1,20 @@
+/** Readies the guest of a project for a deploy. */
 import { codeOf } from '@mycelium/component'
 import { describeRules } from '@mycelium/component/core'
+import type { ProjectSource } from '../../core/model/project-source.ts'
 import { isConverted, isGrown } from '../../core/plan/disk-changes.ts'
+import type { ProjectChanges } from '../../engine/apply/apply.ts'
 import type { Call } from '../call.ts'
 import type { Input } from '../commands.ts'
-import type { Context } from '../context.ts'
-import { endFollowing } from './following.ts'
 import { findGuest, isReplugged, isRetargeted, newVmOf } from '../guest/vm.ts'
-import type { Survey } from '../plan/plan.ts'
+import type { Plan } from '../plan/plan.ts'
+import type { Change } from './change.ts'
+import { endFollowing } from './following.ts'
 
 /** Creates the project's guest, or brings it to the planned settings and starts it. */
 export async function prepareGuest(
-  context: Context,
-  { record, vm, settings }: Survey,
+  { context, record }: Change,
+  { vm, settings }: Plan,
   { rules = {} }: Input<'project.deploy'>['wishes'],
   call: Call,
 ): Promise<void> {
@@ -52,7 +55,7 @@ export async function prepareGuest(
     await context.call('vm.change', { name, lanDevice: settings.lanDevice }, call)
   }
   const target = isRetargeted(vm, settings) && { maxDelayMs: settings.maxDelayMs }
-  const change = {
+  const wanted = {
     ...target,
     name,
     memoryMebibytes,
@@ -64,10 +67,10 @@ export async function prepareGuest(
   if (isConverted(vm, settings) || vm.convertsTo) {
     call.onProgress(`stopping the guest of ${name}, to boot it with --survive ${survive}`)
     call.waitFor(`the hosts of ${name} to copy its data`)
-    await context.call('vm.change', change, call)
+    await context.call('vm.change', wanted, call)
   } else if (memoryMebibytes !== vm.memoryMebibytes || cpus !== vm.cpus || isGrown(vm, settings)) {
     call.onProgress(`restarting the guest of ${name} in its new size`)
-    await context.call('vm.change', change, call)
+    await context.call('vm.change', wanted, call)
   } else if (vm.isIsolated) {
     call.onProgress(`restarting the guest of ${name} with a route out`)
     await context.call('vm.change', { ...target, name, connect: true }, call)
@@ -78,4 +81,23 @@ export async function prepareGuest(
   if (standbyCount > vm.backups)
     await context.call('vm.protect', { name, backups: standbyCount }, call)
   if (vm.state === 'stopped') await context.call('vm.start', { name }, call)
+}
+
+/**
+ * Moves the engine's default bridge out of a reserved subnet, which takes a reboot. It comes before
+ * the pulls, because the bridge also hides a registry in that subnet.
+ */
+export async function moveBridge(
+  change: Change,
+  source: ProjectSource,
+  call: Call,
+): Promise<ProjectChanges> {
+  const { context, name } = change
+  const move = await change.withEngine(call, (engine) => engine.prepareBridge(source, call))
+  if (move?.to === undefined) return { changes: [], conflicts: move ? [move.line] : [] }
+  call.onProgress(move.line)
+  call.waitFor(`the guest of ${name} to restart`)
+  await context.call('vm.stop', { name }, call)
+  await context.call('vm.start', { name }, call)
+  return { changes: [move.line], conflicts: [] }
 }

@@ -5,11 +5,11 @@ import type { DiskContent, VmTemplate } from '@mycelium/vms'
 import type { Call } from '../call.ts'
 import type { Context } from '../context.ts'
 import { findVm, isGuestOf, newVmOf } from '../guest/vm.ts'
-import { remove } from '../handlers/lifecycle.ts'
 import { ProjectNetworks } from '../private-networks/membership.ts'
 import { createRecord } from '../project-ca.ts'
 import type { ProjectRecord } from '../store.ts'
-import { fieldsOf, parseDeployment, parseDetails } from './deployment.ts'
+import { recordFieldsOf, parseDeployment, parseDetails } from './deployment.ts'
+import { remove } from './remove.ts'
 
 const CLEANUP_MS_MAX = 60_000
 
@@ -22,8 +22,8 @@ export interface ProjectTemplate {
 }
 
 /**
- * Creates the project. Unless it is an isolated copy, a reconciler then publishes its ports and
- * names. It replaces or resumes an earlier attempt.
+ * Creates the project. Unless it is an isolated copy, it leaves a journal entry in the state
+ * `publishing`, which the `Finisher` takes up. It replaces or resumes an earlier attempt.
  */
 export async function createFrom(
   context: Context,
@@ -64,7 +64,11 @@ export async function createFrom(
   const rest = { id: randomUUID(), kind: 'publish', details, isRestored: true } as const
   const underway = details && !vm.isIsolated ? rest : undefined
   const schedule = vm.isIsolated ? undefined : parseDetails(given)?.schedule
-  const fields = { ...fieldsOf(deployment), ...own, ...(schedule && { updates: { schedule } }) }
+  const fields = {
+    ...recordFieldsOf(deployment),
+    ...own,
+    ...(schedule && { updates: { schedule } }),
+  }
   const filled = { underway, isFilling: undefined, fillId: undefined }
   await records.change(record, () => ({ ...fields, ...filled }), call)
 }

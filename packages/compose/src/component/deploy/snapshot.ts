@@ -6,7 +6,7 @@ import type { Context } from '../context.ts'
 import { withEngine } from '../guest/engine-access.ts'
 import { guestOf } from '../guest/vm.ts'
 import type { ProjectRecord } from '../store.ts'
-import { detailsOf } from './deployment.ts'
+import { readDetails } from './deployment.ts'
 
 /** How long the guest has to write its caches. */
 const SYNC_MS_MAX = 60_000
@@ -25,6 +25,9 @@ export async function takeSnapshot(
       withEngine(context, record, (engine) => engine.sync({ signal })),
     ).catch(() => options.signal.throwIfAborted())
   }
-  const details = await detailsOf(context, record, options)
+  const details = await readDetails(context, record, options)
   return await context.vmDisks.take(record.name, { ...wish, details }, options)
 }
+
+/** True for the snapshot that a rollback takes first. */
+export const isRollbackSnapshot = ({ reason }: SnapshotView): boolean => reason === 'rollback'

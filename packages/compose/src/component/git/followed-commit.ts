@@ -10,10 +10,10 @@ import type { Call } from '../call.ts'
 import { type Input, PROJECT_COMMANDS } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { withEngineRetries } from '../guest/engine-access.ts'
-import { deploy } from '../deploy/deploy.ts'
+import { deployOnce } from '../deploy/deploy.ts'
 import { planRead, surroundingsOf } from '../text/handlers.ts'
 import type { ProjectRecord } from '../store.ts'
-import type { GuardedRun } from '../updates/guarded-run.ts'
+import type { GuardedRun } from '../updates/kinds.ts'
 import { compromiseOf, FOLLOW_AGAIN } from '../status/following.ts'
 import { hashEnv } from './env-hash.ts'
 import { originOf } from './handlers.ts'
@@ -135,7 +135,7 @@ export async function applyCommit(
       ...(own.actor && { caller: own.actor.name }),
     }
     context.audit.append({ event: 'project:followed', detail })
-    await deploy(context, deployment, own, { id: change.id, open, git })
+    await deployOnce(context, deployment, own, { id: change.id, open, git })
   })
   await changeFollowing(context, followed, { seen: commit }, call)
 }

@@ -12,6 +12,7 @@ import { isOutage, withProjectLock } from '../project-lock.ts'
 import type { ProjectRecord } from '../store.ts'
 import { obstacleOf } from '../updates/attempt.ts'
 import { beginGuarded, refuseCandidate } from '../updates/guard.ts'
+import { type CandidateKinds, IN_ENGINE, SCHEDULED_KINDS } from '../updates/kinds.ts'
 import { withTurn } from '../updates/turn.ts'
 import { lacksDelegation, setFollowing } from '../deploy/following.ts'
 import type { Followed } from './followed-commit.ts'
@@ -22,6 +23,12 @@ const FAILURES_MAX = 3
 
 /** Only a network with a followed project needs this code. */
 const load = () => import('./followed-commit.ts')
+
+/** All kinds of guarded changes. The one key of a `commit` is a commit of the repository. */
+export const CANDIDATE_KINDS: CandidateKinds = {
+  ...SCHEDULED_KINDS,
+  commit: { ...IN_ENGINE, apply: async (...given) => (await load()).applyCommit(...given) },
+}
 
 interface Checks {
   dueAt: number

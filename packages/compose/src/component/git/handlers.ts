@@ -12,7 +12,7 @@ import { type Input, PROJECT_COMMANDS, type Result } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { ENDS_FOLLOWING } from '../plan/plan.ts'
 import { namespaceOfNew } from '../namespace-rights.ts'
-import { deployResuming } from '../deploy/handler.ts'
+import { deploy } from '../deploy/deploy.ts'
 import { deployedText, plannedText, planRead, surroundingsOf } from '../text/handlers.ts'
 import { originLine } from '../status/following.ts'
 import { hashEnv } from './env-hash.ts'
@@ -54,7 +54,7 @@ export async function deployGit(
   await using checkout = await fetch(context, input, call)
   const project = projectOf(checkout)
   const planned = await planRead(context, project, input, call)
-  const done = await deployResuming(context, planned.deployment, call, {
+  const done = await deploy(context, planned.deployment, call, {
     open: project.open,
     git: originOf(input, checkout),
     following: input.follow ? await followingOf(context, input, checkout, call) : undefined,

@@ -2,11 +2,8 @@
 import { pause } from '@mycelium/interface/system'
 import { BOOT_END, isAwaitingBoot } from '../../core/status/service-status.ts'
 import type { Call } from '../call.ts'
-import type { ProjectView } from '../commands.ts'
 import type { Context } from '../context.ts'
-import { describeSettled } from '../status/describe.ts'
 import { consoleOf, withReadyEngine } from './engine-access.ts'
-import { guestOf } from './vm.ts'
 import type { ProjectRecord } from '../store.ts'
 
 /** The boot waits for the health of each service that another depends on. */
@@ -31,15 +28,4 @@ export async function awaitBoot(
       call.waitFor(`${waiting.map(({ name }) => name).join(', ')} to start`)
     }
   })
-}
-
-/** Describes a project whose guest may just have booted, once its services are ready. */
-export async function describeBooted(
-  context: Context,
-  record: ProjectRecord,
-  call: Call,
-): Promise<ProjectView> {
-  if ((await guestOf(context, record, call)).state !== 'stopped')
-    await awaitBoot(context, record, call)
-  return await describeSettled(context, record, call)
 }

@@ -10,13 +10,13 @@ import type { ProjectView } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { withEngine, withReadyEngine } from '../guest/engine-access.ts'
 import { isGuestOf } from '../guest/vm.ts'
-import { remove } from '../handlers/lifecycle.ts'
+import { remove } from '../deploy/remove.ts'
 import { checkFullNode } from '../project-ca.ts'
 import { withProjectLock } from '../project-lock.ts'
 import type { ProjectRecord } from '../store.ts'
-import { describeBooted } from '../guest/await-boot.ts'
+import { describeBooted } from '../status/describe.ts'
 import { createFrom, type ProjectTemplate } from '../deploy/restore.ts'
-import { deploymentOf } from '../deploy/deployment.ts'
+import { readDeployment } from '../deploy/deployment.ts'
 import { revert, rollBack } from '../deploy/rollback.ts'
 import { takeSnapshot } from '../deploy/snapshot.ts'
 
@@ -80,8 +80,6 @@ export function createProjectDisks(context: Context, stopped: AbortSignal): Proj
     work: (call: Call) => Promise<Result>,
     ifHeld: 'wait' | 'interrupt' = 'interrupt',
   ) => calling(options, (call) => withProjectLock(context, name, call, work, ifHeld))
-  const changing = <Result>(name: string, options: ProjectWorkOptions, work: Work<Result>) =>
-    locked(name, options, async (call) => await work(await records.get(name, call), call))
   return {
     list: (...given) => vmDisks.list(...given),
     remove: (...given) => vmDisks.remove(...given),
@@ -95,8 +93,12 @@ export function createProjectDisks(context: Context, stopped: AbortSignal): Proj
         'wait',
       ),
     rollBack: (name, snapshot, options) =>
-      changing(name, options, (record, call) => rollBack(context, record, snapshot, call)),
-    revert: (name, options) => locked(name, options, (call) => revertOf(context, name, call)),
+      locked(name, options, (call) => rollBack(context, name, snapshot, call)),
+    revert: (name, options) =>
+      locked(name, options, async (call) => {
+        await finishPublishing(context, name, call)
+        return await revert(context, name, call)
+      }),
     previewRevert: (name, options) =>
       reading(name, options, (record, call) =>
         withReadyEngine(
@@ -133,12 +135,7 @@ async function templatesOf(context: Context, options: AbortOptions): Promise<Pro
   for (const record of await context.records.list(options)) {
     const vm = guests.find(({ settings }) => isGuestOf(record, settings))
     if (vm === undefined || record.stage === 'new' || record.stage === 'removing') continue
-    templates.push({ vm, deployment: await deploymentOf(context, record, options) })
+    templates.push({ vm, deployment: await readDeployment(context, record, options) })
   }
   return templates
-}
-
-async function revertOf(context: Context, name: string, call: Call): Promise<string[]> {
-  await finishPublishing(context, name, call)
-  return await revert(context, await context.records.get(name, call), call)
 }

@@ -49,6 +49,7 @@ const ENGINE_FAILURES: ReadonlySet<unknown> = new Set([
 ])
 
 type Deployment = Input<'project.deploy'>
+type Planned = Result<'project.plan'>
 
 interface PortsSurvey {
   readonly ports: string[]
@@ -62,10 +63,10 @@ interface PortsSurvey {
 }
 
 /** Everything about a deploy that is known without querying the engine. */
-export interface Survey extends PortsSurvey, Omit<Result<'project.plan'>, 'isNew' | 'lacks'> {
+export interface Plan
+  extends PortsSurvey, Pick<Planned, 'settings' | 'hosts' | 'noWayOut' | 'changes' | 'warnings'> {
   readonly lacks: readonly (string | Advised)[]
-  /** The project's record. For a new project, it is not stored yet. */
-  readonly record: ProjectRecord
+  readonly costs: Pick<Planned, 'crowded' | 'hashPauseMs' | 'emulationCost' | 'link' | 'siteDelay'>
   readonly vm: Vm | undefined
   readonly lan: Lan
   readonly shares: SharesSurvey
@@ -73,42 +74,14 @@ export interface Survey extends PortsSurvey, Omit<Result<'project.plan'>, 'isNew
   readonly serial: SerialSurvey
 }
 
-export async function plan(
-  context: Context,
-  input: Deployment,
-  call: Call,
-): Promise<Result<'project.plan'>> {
-  const {
-    record,
-    vm,
-    lan,
-    networks,
-    host = '',
-    settings,
-    hosts,
-    lacks,
-    noWayOut,
-    changes,
-    warnings,
-    crowded,
-    hashPauseMs,
-    emulationCost,
-    link,
-    siteDelay,
-  } = await survey(context, input, call)
+/** Handles the command. It adds what the engine would change to the plan. */
+export async function plan(context: Context, input: Deployment, call: Call): Promise<Planned> {
+  const { record, plan: found } = await computePlan(context, input, call)
+  const { vm, lan, networks, host = '', settings, hosts, lacks, noWayOut, changes } = found
   const isNew = vm === undefined || record.stage === 'new'
-  const lacksCeiling = willLackCeiling(context, vm, settings)
-  const costs = { crowded, hashPauseMs, emulationCost, link, siteDelay, lacksCeiling }
-  const known = {
-    isNew,
-    settings,
-    hosts,
-    ...lackFields(lacks),
-    noWayOut,
-    changes,
-    warnings,
-    ...costs,
-  }
+  const costs = { ...found.costs, lacksCeiling: willLackCeiling(context, vm, settings) }
+  const said = { ...lackFields(lacks), noWayOut, changes, warnings: found.warnings }
+  const known = { isNew, settings, hosts, ...said, ...costs }
   if (isNew || lacks.length > 0) return known
   if (vm.state === 'running') {
     call.waitFor(`the engine of ${record.name} to compare the project`)
@@ -142,7 +115,12 @@ function willLackCeiling(
   return !mayWriteFormat(context, 'vm-cold-ceiling', 1) || undefined
 }
 
-export async function survey(context: Context, input: Deployment, call: Call): Promise<Survey> {
+/** Returns the plan, and the project's record. That of a new project is not stored yet. */
+export async function computePlan(
+  context: Context,
+  input: Deployment,
+  call: Call,
+): Promise<{ readonly record: ProjectRecord; readonly plan: Plan }> {
   const { name, wishes, defaults } = input
   const record = (await context.records.find(name, call)) ?? newRecord(context, input, call)
   const named = await findVm(context, name, call)
@@ -193,21 +171,9 @@ export async function survey(context: Context, input: Deployment, call: Call): P
   const more = [...similar, ...overlaps, ...networks.warnings, ...(disk?.warnings ?? [])]
   if (record.following) more.push(ENDS_FOLLOWING)
   const said = { changes, warnings: more.length > 0 ? [...more, ...(warnings ?? [])] : warnings }
-  const found = { record, vm, lan, networks, shares, serial }
-  return {
-    ...ports,
-    ...found,
-    settings,
-    hosts,
-    lacks,
-    noWayOut,
-    ...said,
-    crowded,
-    hashPauseMs,
-    emulationCost,
-    link,
-    siteDelay,
-  }
+  const costs = { crowded, hashPauseMs, emulationCost, link, siteDelay }
+  const found = { vm, lan, networks, shares, serial, settings, hosts, lacks, noWayOut }
+  return { record, plan: { ...ports, ...found, ...said, costs } }
 }
 
 /** @throws {UsageError} the name is reserved */

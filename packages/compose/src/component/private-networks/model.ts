@@ -11,12 +11,12 @@ import {
   POOL_SIZE,
   subnetOf,
 } from '@mycelium/names/core'
-import { replicasOf } from '../../core/apply/guest-model.ts'
 import { asksToStartFirst } from '../../core/https/start-first.ts'
-import type {
-  ComposeModel,
-  ComposeResource,
-  ComposeService,
+import {
+  type ComposeModel,
+  type ComposeResource,
+  type ComposeService,
+  replicasOf,
 } from '../../core/model/project-source.ts'
 import { mapValues } from '../../core/model/move-paths.ts'
 import { joinedBy, WAS_EXTERNAL } from '../../core/model/networks.ts'

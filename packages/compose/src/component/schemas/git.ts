@@ -2,7 +2,7 @@
 import { nodeId } from '@mycelium/component'
 import * as z from 'zod'
 import { COMMIT, parseRepositoryUrl, REF } from '../../core/git/address.ts'
-import { shareName } from '../shares/commands.ts'
+import { shareName } from './share-name.ts'
 
 /** The most characters of a deploy key or a token. An RSA key of 8,192 bits has 6,500. */
 const CREDENTIAL_LENGTH_MAX = 8_192

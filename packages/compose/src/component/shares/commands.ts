@@ -1,15 +1,10 @@
 /** The input and output schemas of the share commands. */
 import { type CommandSpecs, nothing } from '@mycelium/component'
 import * as z from 'zod'
+import { shareName } from '../schemas/share-name.ts'
 
 /** The key prefix of share records in the shared state. */
 export const SHARES_PREFIX = 'placement/shares/'
-export const SHARE_NAME = /^[a-z][a-z\d-]{0,31}$/
-
-export const shareName = z.lazy(() =>
-  z.string().regex(SHARE_NAME, 'must be 1 to 32 of a-z, 0-9 and -, starting with a letter'),
-)
-
 /** The guest's `mount` splits its options at every comma. */
 const credential = z.lazy(() =>
   z.string().regex(/^[^,\p{Cc}]{1,128}$/u, 'must be 1 to 128 characters, without commas'),

@@ -19,10 +19,11 @@ import type { Call } from '../call.ts'
 import type { ProjectView } from '../commands.ts'
 import type { Context, Lan, Vm } from '../context.ts'
 import { outOfMemoryNotes } from './usage.ts'
+import { awaitBoot } from '../guest/await-boot.ts'
 import { withEngine } from '../guest/engine-access.ts'
 import { deviceLines } from '../serial/plan.ts'
 import { followFindings, pauseOf } from './following.ts'
-import { findGuest, type FindOptions, halfRemoved, isolatedNote } from '../guest/vm.ts'
+import { findGuest, type FindOptions, guestOf, halfRemoved, isolatedNote } from '../guest/vm.ts'
 import { offeredHealth, offeredRestarts } from './health-offers.ts'
 import { describeSite, siteOf } from '../https/sites.ts'
 import type { ProjectRecord } from '../store.ts'
@@ -130,6 +131,17 @@ export async function describeSettled(
     if (awaited === undefined || clock.now() >= until + extraMs) return view
     waitFor(awaited)
   }
+}
+
+/** Describes a project whose guest may just have booted, once its services are ready. */
+export async function describeBooted(
+  context: Context,
+  record: ProjectRecord,
+  call: Call,
+): Promise<ProjectView> {
+  if ((await guestOf(context, record, call)).state !== 'stopped')
+    await awaitBoot(context, record, call)
+  return await describeSettled(context, record, call)
 }
 
 export function stateOf(

@@ -5,7 +5,7 @@ import { advise, type Advised } from '@mycelium/interface/errors'
 import { shortCommit, withoutUser } from '../../core/git/address.ts'
 import type { Context } from '../context.ts'
 import type { ProjectRecord } from '../store.ts'
-import { FINDINGS } from '../git/findings.ts'
+import { FINDINGS } from '../findings.ts'
 import { lackingPrograms } from './git-programs.ts'
 import type { GitOrigin } from '../schemas/git.ts'
 

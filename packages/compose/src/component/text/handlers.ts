@@ -14,7 +14,7 @@ import type { ReadRequest } from '../sandbox/text-reader.ts'
 import { readText } from '../text/reader.ts'
 import { plan, UNKNOWN_CHANGES } from '../plan/plan.ts'
 import { admitBeyond } from '../namespace-rights.ts'
-import { deployResuming } from '../deploy/handler.ts'
+import { deploy } from '../deploy/deploy.ts'
 
 type Text = Input<'project.deploy-text'>
 
@@ -44,7 +44,7 @@ export async function deployText(
   const project = await read(context, input, call)
   const planned = await planRead(context, project, { ...input, ...CONFIRMED }, call)
   const origin = { open: project.open, isText: true }
-  const done = await deployResuming(context, planned.deployment, call, origin)
+  const done = await deploy(context, planned.deployment, call, origin)
   return deployedText(context, planned, done)
 }
 

@@ -3,7 +3,7 @@ import { codeOf } from '@mycelium/component'
 import { messageOf } from '@mycelium/interface/errors'
 import { within } from '@mycelium/interface/system'
 import type { Candidate } from '../../core/updates/guarded-change.ts'
-import { complaintOf } from '../../core/updates/judgement.ts'
+import { describeProblem } from '../../core/updates/judgement.ts'
 import { NOT_RUNNING, obstacleTo } from '../../core/updates/outcomes.ts'
 import { type Part, windowOf } from '../../core/updates/schedule.ts'
 import { isOfHub, type NewerImage } from '../../engine/apply/newer-images.ts'
@@ -99,7 +99,7 @@ export async function obstacleOf(
   const vm = await findGuest(context, record, call)
   if (vm?.state !== 'running') return NOT_RUNNING
   if (vm.isIsolated) return 'it is a copy without a route out'
-  return complaintOf(await observe(context, record, call))
+  return describeProblem(await observe(context, record, call))
 }
 
 /** Resolves with a candidate, or with undefined if there is nothing to do. */

@@ -16,17 +16,16 @@ import { obstacleTo } from '../../core/updates/outcomes.ts'
 import type { Call } from '../call.ts'
 import { saveLog } from '../deploy/log.ts'
 import { finishPublishing } from '../deploy/resume.ts'
-import { isInterruption, isUndo } from '../deploy/change.ts'
+import { errorKindOf } from '../deploy/failure.ts'
 import type { Context } from '../context.ts'
 import { isUnreachable, withEngine, withEngineRetries } from '../guest/engine-access.ts'
 import { guestOf } from '../guest/vm.ts'
 import { awaitBoot } from '../guest/await-boot.ts'
 import { rollBack } from '../deploy/rollback.ts'
-import { takeSnapshot } from '../deploy/snapshot.ts'
+import { isRollbackSnapshot, takeSnapshot } from '../deploy/snapshot.ts'
 import { drive } from './drive.ts'
-import type { GuardedRun } from './guarded-run.ts'
 import { judge } from './judge.ts'
-import { CANDIDATE_KINDS, type CandidateKind } from './kinds.ts'
+import type { CandidateKind, CandidateKinds, GuardedRun } from './kinds.ts'
 import { reportGuarded, saveGuarded } from '../deploy/guarded-update.ts'
 
 /** A step that changes something has failed if it takes longer. It may have to build an image. */
@@ -77,12 +76,17 @@ async function store(
 }
 
 /** Runs a project's guarded change to its end. It stays under way if this rejects, or must wait. */
-export async function runGuarded(context: Context, name: string, given: Call): Promise<void> {
+export async function runGuarded(
+  context: Context,
+  name: string,
+  given: Call,
+  kinds: CandidateKinds,
+): Promise<void> {
   const call = { ...given, isGuarded: true }
   let record = await context.records.get(name, call)
   const { guarded } = record
   // A later release may know more kinds.
-  const kind = guarded && CANDIDATE_KINDS[guarded.candidate.kind]
+  const kind = guarded && kinds[guarded.candidate.kind]
   if (guarded === undefined || kind === undefined || record.stage === 'removing') return
   await drive(guarded, {
     now: () => context.clock.unixMs(),
@@ -110,12 +114,12 @@ async function perform(run: GuardedRun, kind: CandidateKind, call: Call): Promis
   try {
     return await within(STEP_MS_MAX, call.signal, (signal) => act(run, kind, { ...call, signal }))
   } catch (error) {
-    if (isInterruption(error, call)) throw error
+    if (errorKindOf(error, call) === 'interruption') throw error
     if (codeOf(error) === 'ERR_NODE_NOT_READY' && change.causes.length > 0) {
       // A machine that is away must not lead to a rollback that drops data.
       const { state } = await guestOf(context, run.record, call)
       if (state !== 'running' || !isUnreachable((error as Error).cause)) throw error
-      return { type: 'failed', cause: 'its engine does not answer', isUnseen: true }
+      return { type: 'failed', cause: 'its engine does not answer', isEngineUnreachable: true }
     }
     if (step !== 'apply') return { type: 'failed', cause: causeOf(error) }
     await keepEvidence(run, messageOf(error), call)
@@ -166,11 +170,11 @@ async function rollBackOnce({ context, record, change }: GuardedRun, call: Call)
   await finishPublishing(context, name, call)
   const all = await context.vmDisks.list(name, call)
   const position = all.findIndex((one) => one.name === snapshot)
-  if (position >= 0 && all.slice(position).some(isUndo)) return
+  if (position >= 0 && all.slice(position).some(isRollbackSnapshot)) return
   // The project may have been used for days since an earlier attempt was interrupted.
   if (context.clock.unixMs() - time > DROPPED_MS_MAX)
     throw new ConflictError('it would drop more than three hours of data')
-  await rollBack(context, await context.records.get(name, call), snapshot, call)
+  await rollBack(context, name, snapshot, call)
 }
 
 /** The errors of the engine may quote the Compose file, so they stay in the guest. */

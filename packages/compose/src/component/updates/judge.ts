@@ -11,7 +11,7 @@ import { consoleOf } from '../guest/engine-access.ts'
 import { guestOf } from '../guest/vm.ts'
 import { offeredSigns, offeredUnanswered } from '../status/health-offers.ts'
 import type { ProjectRecord } from '../store.ts'
-import type { GuardedRun } from './guarded-run.ts'
+import type { GuardedRun } from './kinds.ts'
 
 const POLL_INTERVAL_MS = 5_000
 /** After this many polls in a row that say nothing, it lets go of the project's lock. */

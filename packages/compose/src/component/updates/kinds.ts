@@ -1,16 +1,25 @@
 /** How each kind of candidate is applied and undone. All of it can be repeated. */
 import * as z from 'zod'
+import type { GuardedChange } from '../../core/updates/guarded-change.ts'
 import { ComposeFailedError } from '../../errors.ts'
 import type { Call } from '../call.ts'
-import { lastGoodOf } from '../deploy/apply.ts'
+import type { Context } from '../context.ts'
+import { Change } from '../deploy/change.ts'
+import { returnToDeployment } from '../deploy/deployment.ts'
 import { saveLog } from '../deploy/log.ts'
-import { withEngineRetries } from '../guest/engine-access.ts'
-import { awaitBoot } from '../guest/await-boot.ts'
-import { beginChange, endOfChange } from '../deploy/undo-point.ts'
-import { returnTo } from '../deploy/deployment.ts'
 import { applyRevert, revert } from '../deploy/rollback.ts'
-import type { GuardedRun } from './guarded-run.ts'
+import { lastGoodOf, retireUndoPoint, saveUndoPoint } from '../deploy/undo-point.ts'
+import { awaitBoot } from '../guest/await-boot.ts'
+import { withEngineRetries } from '../guest/engine-access.ts'
 import { storedSystem } from '../schemas/updates.ts'
+import type { ProjectRecord } from '../store.ts'
+
+/** A guarded change, and its project as it was when the step began. */
+export interface GuardedRun {
+  readonly context: Context
+  readonly record: ProjectRecord
+  readonly change: GuardedChange
+}
 
 export interface CandidateKind {
   /** True if `apply` and `goBack` have to wait while the guest does not run. */
@@ -25,20 +34,18 @@ export interface CandidateKind {
 const imageIds = z.record(z.string(), z.string())
 
 /** For the candidates that the engine records as a version, and so can revert. */
-const IN_ENGINE: Omit<CandidateKind, 'apply'> = {
+export const IN_ENGINE: Omit<CandidateKind, 'apply'> = {
   needsEngine: true,
   versionOf: async (run, call) => (await fingerprint(run, call)).version,
   goBack: revertToFormer,
 }
 
-export const CANDIDATE_KINDS: Readonly<Record<string, CandidateKind>> = {
+export type CandidateKinds = Readonly<Record<string, CandidateKind>>
+
+/** The kinds of a scheduled update. `git/follower.ts` adds that of a commit. */
+export const SCHEDULED_KINDS: CandidateKinds = {
   /** Its details are the ids of images that the guest has pulled, by service. */
   images: { ...IN_ENGINE, apply: useImages },
-  /** Its one key is a commit of the repository that the project follows. */
-  commit: {
-    ...IN_ENGINE,
-    apply: async (...given) => (await import('../git/followed-commit.ts')).applyCommit(...given),
-  },
   /** Its details are a system that some node has built. */
   system: {
     needsEngine: false,
@@ -58,7 +65,7 @@ function fingerprint({ context, record }: GuardedRun, call: Call) {
 
 async function useImages({ context, record, change }: GuardedRun, call: Call): Promise<void> {
   const ids = imageIds.parse(change.candidate.details)
-  await beginChange(context, record, 'update', call)
+  await saveUndoPoint(context, record, 'update', call)
   const lines = [`the scheduled update to ${change.candidate.label}:`]
   const onProgress = (line: string): void => {
     lines.push(line)
@@ -67,7 +74,7 @@ async function useImages({ context, record, change }: GuardedRun, call: Call): P
   await withEngineRetries(context, record, { ...call, onProgress }, (engine, own) =>
     engine.useImages(ids, own),
   )
-  const ended = await endOfChange(context, record, call)
+  const ended = await retireUndoPoint(context, record.name, call)
   await context.records.change(record, () => ended, call)
   await saveLog(context, record, lines, call)
 }
@@ -77,12 +84,12 @@ async function revertToFormer(run: GuardedRun, call: Call): Promise<void> {
   const { context, record, change } = run
   const { underway, previous } = record
   await awaitBoot(context, record, call)
-  if (underway?.kind === 'revert') await applyRevert({ context, record, underway }, call)
+  if (underway?.kind === 'revert') await applyRevert(new Change(context, record, underway), call)
   else if ((await fingerprint(run, call)).revertTarget === change.baseline?.former)
-    await revert(context, record, call)
+    await revert(context, record.name, call)
   else {
     const before = lastGoodOf(record)
-    if (before) await returnTo(context, record, { ...before, previous }, call)
+    if (before) await returnToDeployment(context, record, { ...before, previous }, call)
     await context.records.change(record, () => ({ underway: undefined }), call)
   }
   if ((await fingerprint(run, call)).version === undefined)

@@ -2,8 +2,8 @@
  * Starts the containers of a booting guest through the engine's API, if that is all that Compose
  * would do. Compose's program alone takes seconds to start under emulation.
  */
-import { DEFINITION_LABEL, replicasOf } from './guest-model.ts'
-import type { ComposeModel } from '../model/project-source.ts'
+import { DEFINITION_LABEL } from './guest-model.ts'
+import { type ComposeModel, replicasOf } from '../model/project-source.ts'
 
 /** Groups of services. Those of one group depend only on those of earlier groups. */
 export type Waves = readonly (readonly string[])[]

@@ -7,6 +7,7 @@ import {
   type ComposeService,
   PROJECT_FOLDER,
   type ProjectSource,
+  replicasOf,
 } from '../model/project-source.ts'
 
 /** The label of every project container: a digest of all its inputs except the image. */
@@ -138,10 +139,6 @@ function withBoundedLogs(service: ComposeService): ComposeService {
     ...service,
     logging: { driver, options: { 'max-size': '10m', 'max-file': '3', ...options } },
   }
-}
-
-export function replicasOf({ scale, deploy }: ComposeService): number {
-  return Number(scale ?? (deploy as { replicas?: number } | undefined)?.replicas ?? 1)
 }
 
 /** Returns a service's definition without the keys that do not affect an existing container. */

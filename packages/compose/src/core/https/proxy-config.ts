@@ -1,6 +1,5 @@
 /** Writes the configuration of HAProxy 3.0 for a project's routes. */
-import { replicasOf } from '../apply/guest-model.ts'
-import type { ComposeModel } from '../model/project-source.ts'
+import { type ComposeModel, replicasOf } from '../model/project-source.ts'
 import { backendOf } from './proxy-backends.ts'
 import { ADMIN_PORT, CERTIFICATE_KINDS, PINS, servedFile } from './proxy-scripts.ts'
 import type { HttpsRoute } from '../model/site.ts'

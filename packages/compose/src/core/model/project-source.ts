@@ -103,6 +103,10 @@ export interface ComposeService {
   readonly configs?: readonly { readonly source: string; readonly target?: string }[]
 }
 
+export function replicasOf({ scale, deploy }: ComposeService): number {
+  return Number(scale ?? (deploy as { replicas?: number } | undefined)?.replicas ?? 1)
+}
+
 export interface ComposePort {
   readonly target: number
   readonly published?: string

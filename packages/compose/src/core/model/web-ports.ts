@@ -1,6 +1,10 @@
 /** Publishes the ports that a file leaves to a reverse proxy. */
-import type { ComposeModel, ComposePort, ComposeService } from './project-source.ts'
-import { replicasOf } from '../read/check-model.ts'
+import {
+  type ComposeModel,
+  type ComposePort,
+  type ComposeService,
+  replicasOf,
+} from './project-source.ts'
 import { entriesAt, type Outline, type OutlineEntry, type RemarksAt } from './outline.ts'
 
 export const HTTP_PORT = 80

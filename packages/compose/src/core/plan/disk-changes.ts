@@ -9,8 +9,6 @@ const USABLE_SHARE = 0.85
 const BYTES_PER_INODE = 16_384
 /** A suggested size leaves the disk this full, which is below the warning of `ps`. */
 const SUGGESTED_FILL = 0.75
-/** A disk that is too small is advised to grow by half, which leaves it about two thirds full. */
-const SUGGESTED_GROWTH = 1.5
 
 interface DiskSettings {
   readonly survive?: Survival | undefined
@@ -39,11 +37,6 @@ export function settleDisk(
     settings: { diskMebibytes: Math.max(now, wanted) || undefined },
     warnings: wanted < now ? [kept] : [],
   }
-}
-
-/** Returns the size to advise for a disk that is nearly full, in whole GiB. */
-export function largerDiskMebibytes(now = 0): number {
-  return Math.ceil((now * SUGGESTED_GROWTH) / 1_024) * 1_024
 }
 
 export function isConverted(now: DiskSettings, wanted: DiskSettings): boolean {

@@ -8,7 +8,7 @@ import { asksForRollback } from '../status/failure-action.ts'
 import { asksToStartFirst } from '../https/start-first.ts'
 import { guestSettingsOf } from '../apply/kernel-settings.ts'
 import { HOST_MODE_OFFER } from '../model/lan-device.ts'
-import type { ComposeModel, ComposeService } from '../model/project-source.ts'
+import { type ComposeModel, type ComposeService, replicasOf } from '../model/project-source.ts'
 import { devicesOf } from '../serial/devices.ts'
 import { LAN_DRIVERS } from './lan-networks.ts'
 import { ELSEWHERE } from '../model/move-paths.ts'
@@ -143,10 +143,6 @@ function checkKernelSettings({ services }: ComposeModel, at: RemarksAt): void {
 function isKnownDriver(kind: string, driver = 'default'): boolean {
   if (kind === 'network' && LAN_DRIVERS.includes(driver)) return true
   return ['local', 'bridge', 'default'].includes(driver)
-}
-
-export function replicasOf(service: ComposeService): number {
-  return Number(service['scale'] ?? valueAt(service, 'deploy.replicas') ?? 1)
 }
 
 function checkKeys(service: ComposeService, at: RemarksAt): void {

@@ -1,7 +1,11 @@
 /** Assigns each published port one fixed number, which the LAN can forward to. */
 import { advise } from '@mycelium/interface/errors'
-import type { ComposeModel, ComposePort, ProjectPort } from '../model/project-source.ts'
-import { replicasOf } from './check-model.ts'
+import {
+  type ComposeModel,
+  type ComposePort,
+  type ProjectPort,
+  replicasOf,
+} from '../model/project-source.ts'
 import type { RemarksAt } from '../model/outline.ts'
 
 const FEWER_PORTS =

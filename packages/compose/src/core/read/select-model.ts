@@ -1,7 +1,6 @@
 /** Chooses the failover mode of a workload, and the size of its guest. */
 import { toDo } from '@mycelium/interface/errors'
-import type { ProjectSource } from '../model/project-source.ts'
-import { replicasOf } from './check-model.ts'
+import { type ProjectSource, replicasOf } from '../model/project-source.ts'
 import { valueAt } from '../model/outline.ts'
 import { heapMebibytesOf, tmpfsMebibytesOf } from './stated-memory.ts'
 import type { Survival } from '../model/survival-costs.ts'

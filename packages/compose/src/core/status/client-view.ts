@@ -33,8 +33,9 @@ export type Target = {
 
 /** The labels of the targets whose silence counts. */
 export interface Unanswered {
+  /** A gateway holds their address, and they do not answer. */
   readonly silent: readonly string[]
-  /** No machine holds their address. */
+  /** No gateway holds their address, so they cannot be tried. */
   readonly unheld: readonly string[]
   /** A boot or a change still explains their silence. */
   readonly late: readonly string[]

@@ -2,7 +2,6 @@
 import { toDo } from '@mycelium/interface/errors'
 import { type DelayedGuest, delayTroubleOf } from '@mycelium/vms/core'
 import type { Unanswered } from './client-view.ts'
-import { largerDiskMebibytes } from '../plan/disk-changes.ts'
 import { type Conditions, isTroubled, type ProjectState } from './project-health.ts'
 import type { Shortages } from './usage.ts'
 
@@ -171,4 +170,9 @@ function rollbackOf({ name }: ProjectFacts): string {
 
 function waitOf({ name }: ProjectFacts): string {
   return `wait until its change has ended, and then see mycelium ps ${name}`
+}
+
+/** Advises a full disk to grow by half, in whole GiB, which leaves it about two thirds full. */
+function largerDiskMebibytes(now = 0): number {
+  return Math.ceil((now * 1.5) / 1_024) * 1_024
 }

@@ -72,8 +72,8 @@ export type StepResult =
       readonly type: 'failed'
       readonly cause: string
       readonly isUntouched?: boolean
-      /** True if the engine was silent, which may be the fault of the way to it. */
-      readonly isUnseen?: boolean
+      /** True if the engine did not answer. The network may be at fault, so no data is dropped. */
+      readonly isEngineUnreachable?: boolean
     }
 
 export function newChange(id: string, candidate: Candidate, now: UnixMs): GuardedChange {
@@ -100,8 +100,12 @@ export function endStep(change: GuardedChange, result: StepResult): GuardedChang
   if (result.type === 'done') return afterSuccess(change, result.baseline)
   const failures = change.failures + 1
   if (failures < FAILURES_MAX && !change.step.startsWith('judge')) return { ...change, failures }
-  const { cause, isUntouched, isUnseen } = result
-  return afterFailure({ ...change, ...(isUntouched && { isUntouched }) }, cause, isUnseen)
+  const { cause, isUntouched, isEngineUnreachable } = result
+  return afterFailure(
+    { ...change, ...(isUntouched && { isUntouched }) },
+    cause,
+    isEngineUnreachable,
+  )
 }
 
 function afterSuccess(change: GuardedChange, baseline: Baseline | undefined): GuardedChange {
@@ -126,7 +130,11 @@ function afterSuccess(change: GuardedChange, baseline: Baseline | undefined): Gu
   }
 }
 
-function afterFailure(before: GuardedChange, cause: string, isUnseen = false): GuardedChange {
+function afterFailure(
+  before: GuardedChange,
+  cause: string,
+  isEngineUnreachable = false,
+): GuardedChange {
   const change = { ...before, causes: [...before.causes, cause] }
   switch (change.step) {
     case 'snapshot':
@@ -138,7 +146,7 @@ function afterFailure(before: GuardedChange, cause: string, isUnseen = false): G
     case 'return':
     case 'judge-return':
       if (change.isUntouched) return endAs(change, 'not-started')
-      if (isUnseen || !change.baseline?.mayDropData) return endAs(change, 'stuck')
+      if (isEngineUnreachable || !change.baseline?.mayDropData) return endAs(change, 'stuck')
       return goTo(change, 'roll-back')
     case 'roll-back':
     case 'judge-rollback':

@@ -4,24 +4,27 @@ import { conditionOf } from '../status/project-health.ts'
 import { QUIET_MS } from '../status/restarts.ts'
 import { isAwaitingBoot, type ServiceStatus } from '../status/service-status.ts'
 
-/** All must be well for this long. A probe needs up to 45 s to report a silent port. */
+/** A version passes after this long without a problem. A probe reports a port within 45 s. */
 const STEADY_MS_MIN = 60_000
-/** A version that has not been steady by then, plus its `monitor`, has failed. */
+/** A version fails if it still has a problem after this time plus the time needed to pass. */
 const JUDGING_MS_MAX = 1_800_000
-/** A longer gap between two observations counts as this, since nothing is known about it. */
+/** A longer gap between two observations counts as this long, since nothing is known about it. */
 const GAP_MS_MAX = 30_000
 
-/** How long each kind of problem may last. A return in the middle of a migration does harm. */
-const LIMITS_MS = {
+/**
+ * How long each kind of problem may last before the version fails. The limits are generous, because
+ * a slow service may be migrating its database, which going back to the old version would damage.
+ */
+const TOLERATED_MS = {
   broken: 60_000,
   // One or two crashes are usual while a service waits for its database.
   crashing: QUIET_MS + PATIENCE_MS,
-  silent: 300_000,
+  'silent-port': 300_000,
   unreachable: 600_000,
   starting: Infinity,
 } as const
 
-type ProblemKind = keyof typeof LIMITS_MS
+type ProblemKind = keyof typeof TOLERATED_MS
 
 interface Problem {
   readonly kind: ProblemKind
@@ -31,6 +34,7 @@ interface Problem {
 export interface Observation {
   /** The containers. They are absent if the engine does not answer. */
   readonly services: readonly ServiceStatus[] | undefined
+  /** The published ports and names that the probes have not reached. */
   readonly unanswered: Unanswered
   /** True if the server of a mounted share does not answer. */
   readonly hasSilentShare?: boolean
@@ -39,13 +43,14 @@ export interface Observation {
 }
 
 export type Verdict =
-  /** With `unknown`, something outside the project hides whether it works. */
+  /** `pending` needs more time. `unknown` means that a cause outside the project is in the way. */
   | { readonly type: 'passed' | 'pending' | 'unknown' }
-  | { readonly type: 'failed'; readonly cause: string; readonly isUnseen: boolean }
+  | { readonly type: 'failed'; readonly cause: string; readonly isEngineUnreachable: boolean }
 
 export interface JudgementInit {
-  /** The services that must not end, even with success. */
+  /** The services that ran before the change. They must not exit, even with code 0. */
   readonly running: readonly string[]
+  /** The longest `update_config.monitor` of a service, which can lengthen the time to pass. */
   readonly monitorMs: number
 }
 
@@ -54,6 +59,7 @@ export class Judgement {
   readonly #steadyMs: number
   /** For how long each kind of problem, or `none`, has been seen without a break. */
   #lastedMs = new Map<ProblemKind | 'none', number>()
+  /** The time observed so far, without that in which the verdict was `unknown`. */
   #totalMs = 0
   #notedAt: number | undefined
 
@@ -63,52 +69,57 @@ export class Judgement {
   }
 
   /**
-   * @param seen - undefined while no machine runs the guest
+   * Adds an observation, and returns the verdict so far.
+   * @param observation - undefined while no machine runs the guest
    * @param now - by a monotonic clock
    */
-  note(seen: Observation | undefined, now: number): Verdict {
+  note(observation: Observation | undefined, now: number): Verdict {
     const passedMs = Math.min(now - (this.#notedAt ?? now), GAP_MS_MAX)
     this.#notedAt = now
     const before = this.#lastedMs
     this.#lastedMs = new Map()
-    if (seen === undefined || isHidden(seen)) return { type: 'unknown' }
+    if (observation === undefined || lacksShareOrGateway(observation)) return { type: 'unknown' }
     // A service that a person has stopped meanwhile does not show whether its version works.
-    if (seen.services?.some(({ name, isStopped }) => isStopped && this.#running.includes(name)))
+    if (
+      observation.services?.some(({ name, isStopped }) => isStopped && this.#running.includes(name))
+    )
       return { type: 'unknown' }
     this.#totalMs += passedMs
-    const problems = problemsOf(seen, this.#running)
+    const problems = problemsOf(observation, this.#running)
     const kinds = problems.length > 0 ? problems.map(({ kind }) => kind) : (['none'] as const)
     for (const kind of kinds) this.#lastedMs.set(kind, (before.get(kind) ?? -passedMs) + passedMs)
     if ((this.#lastedMs.get('none') ?? 0) >= this.#steadyMs) return { type: 'passed' }
     const cause = [...new Set(problems.map(({ text }) => text))].join(', ')
-    const isOver =
-      problems.some(({ kind }) => (this.#lastedMs.get(kind) ?? 0) >= LIMITS_MS[kind]) ||
+    const hasFailed =
+      problems.some(({ kind }) => (this.#lastedMs.get(kind) ?? 0) >= TOLERATED_MS[kind]) ||
       (problems.length > 0 && this.#totalMs >= JUDGING_MS_MAX + this.#steadyMs)
-    if (!isOver) return { type: 'pending' }
-    return { type: 'failed', cause, isUnseen: seen.services === undefined }
+    if (!hasFailed) return { type: 'pending' }
+    return { type: 'failed', cause, isEngineUnreachable: observation.services === undefined }
   }
 }
 
-/** Returns what keeps a project from being well at this moment, if anything. */
-export function complaintOf(seen: Observation): string | undefined {
-  return isHidden(seen) ? 'a share or a gateway is away' : problemsOf(seen, [])[0]?.text
+/** Describes the first problem that a project has at this moment, if it has one. */
+export function describeProblem(observation: Observation): string | undefined {
+  return lacksShareOrGateway(observation)
+    ? 'a share or a gateway is away'
+    : problemsOf(observation, [])[0]?.text
 }
 
-/** True if a share or a gateway is away, which is not the fault of a version. */
-function isHidden({ services = [], unanswered, hasSilentShare }: Observation): boolean {
+/** True if a share is unreachable, or no gateway holds an address. No version is at fault then. */
+function lacksShareOrGateway({ services = [], unanswered, hasSilentShare }: Observation): boolean {
   if (hasSilentShare || unanswered.unheld.length > 0) return true
   return services.some((one) => conditionOf(one) === 'waiting')
 }
 
-function problemsOf(seen: Observation, running: readonly string[]): Problem[] {
-  const { services, unanswered, isBooting = false } = seen
+function problemsOf(observation: Observation, running: readonly string[]): Problem[] {
+  const { services, unanswered, isBooting = false } = observation
   if (services === undefined) return [{ kind: 'unreachable', text: 'its engine does not answer' }]
   if (services.length === 0) return [{ kind: 'unreachable', text: 'it has no containers' }]
   const ofServices = services.flatMap((one) => serviceProblemOf(one, running, isBooting) ?? [])
-  // A service that is not ready explains the silence, and has a limit of its own.
+  // A service with a problem explains why its ports do not answer, and has a limit of its own.
   if (ofServices.length > 0) return ofServices
   const silent = [...unanswered.silent, ...unanswered.late]
-  return silent.map((label) => ({ kind: 'silent', text: `${label} does not answer` }))
+  return silent.map((label) => ({ kind: 'silent-port', text: `${label} does not answer` }))
 }
 
 function serviceProblemOf(
@@ -118,10 +129,10 @@ function serviceProblemOf(
 ): Problem | undefined {
   const { name, state, exitCode, isStopped } = service
   const problem = (kind: ProblemKind, what: string): Problem => ({ kind, text: `${name} ${what}` })
-  // Crashes that have stopped count for ten minutes in `ps`, but not here.
+  // `ps` counts past restarts for ten minutes. Here, only the present state counts.
   const { restarts: _, ...present } = service
-  const isDue = isAwaitingBoot(service) || (isBooting && state === 'exited' && !isStopped)
-  const condition = isDue ? 'starting' : conditionOf(present)
+  const isYetToStart = isAwaitingBoot(service) || (isBooting && state === 'exited' && !isStopped)
+  const condition = isYetToStart ? 'starting' : conditionOf(present)
   switch (condition) {
     case 'failed':
       return problem('broken', `has exited with code ${exitCode ?? 'unknown'}`)

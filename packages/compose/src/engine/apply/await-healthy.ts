@@ -1,5 +1,6 @@
 /** Waits for the outcome of a deploy in the services that ask for a rollback, or start first. */
 import { setTimeout } from 'node:timers/promises'
+import { replicasOf } from '../../core/model/project-source.ts'
 import type { AppliedModel } from '../../core/model/applied-model.ts'
 import {
   asksForRollback,
@@ -7,7 +8,6 @@ import {
   outputLine,
   verdictOn,
 } from '../../core/status/failure-action.ts'
-import { replicasOf } from '../../core/apply/guest-model.ts'
 import { type Container, listContainers, serviceOf } from '../resources/containers.ts'
 import type { EngineApi } from '../api/engine-api.ts'
 import { readAppliedModel, readRoster } from '../api/notes.ts'

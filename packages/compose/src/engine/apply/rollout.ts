@@ -4,7 +4,6 @@ import { type FileMerge, type FileSides, mergeFiles } from '../../core/apply/fil
 import {
   guestModel,
   imageNames,
-  replicasOf,
   wantedImages,
   writablePaths,
 } from '../../core/apply/guest-model.ts'
@@ -21,6 +20,7 @@ import {
   HOST_VARIABLE,
   type ProjectFile,
   type ProjectSource,
+  replicasOf,
 } from '../../core/model/project-source.ts'
 import { isUp } from '../../core/status/service-status.ts'
 import type { ImageIds } from '../../core/apply/versions.ts'

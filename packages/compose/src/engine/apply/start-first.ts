@@ -1,6 +1,6 @@
 /** Replaces a service behind the proxy without a failed request. */
+import { replicasOf } from '../../core/model/project-source.ts'
 import type { AppliedModel } from '../../core/model/applied-model.ts'
-import { replicasOf } from '../../core/apply/guest-model.ts'
 import { REPLACE, UP } from '../../core/apply/guest-scripts.ts'
 import { PROXY_SERVICE } from '../../core/https/proxy-backends.ts'
 import { ROUTED_LABEL } from '../../core/https/proxy-service.ts'

@@ -10,6 +10,7 @@ import type { Following } from '../../../src/component/schemas/git.ts'
 import { projectLines } from '../../../src/component/status/project-lines.ts'
 import { withProjectLock } from '../../../src/component/project-lock.ts'
 import { contextOf } from '../../../src/component/running.ts'
+import { CANDIDATE_KINDS } from '../../../src/component/git/follower.ts'
 import { runGuarded } from '../../../src/component/updates/guard.ts'
 import { name, OTHER, useSharedState } from '../projects-kit.ts'
 import { ANN, CANNOT_FETCH, GitKit, NEEDS, shopWith } from './git-kit.ts'
@@ -51,7 +52,9 @@ async function follow(
   const finish = async (): Promise<string> => {
     using call = localCall(kit.options.signal, kit.clock)
     kit.events.clear()
-    const running = withProjectLock(context, name, call, (own) => runGuarded(context, name, own))
+    const running = withProjectLock(context, name, call, (own) =>
+      runGuarded(context, name, own, CANDIDATE_KINDS),
+    )
     const ended = async (): Promise<void> => {
       const { guarded } = await stored()
       // Time stands still during a fetch, so that the check of the roles does not time out.

@@ -2,7 +2,7 @@
 import { NotReadyError } from '@mycelium/component'
 import { describe, expect, it } from 'vitest'
 import { contextOf } from '../../../src/component/running.ts'
-import { detailsOf } from '../../../src/component/deploy/deployment.ts'
+import { readDetails } from '../../../src/component/deploy/deployment.ts'
 import type { ProjectSource } from '../../../src/core/model/project-source.ts'
 import { sourceOf } from '../../engine/engine-kit.ts'
 import { deployed, name, type ProjectsKit, useSharedState } from '../projects-kit.ts'
@@ -273,7 +273,7 @@ describe('a project from a template', () => {
     await kit.run('project.schedule', { name, part: 'images', window })
     await kit.run('project.schedule-all', { part: 'system', window })
     const context = contextOf(kit.deps)
-    const deployment = await detailsOf(context, await context.records.get(name, {}), {})
+    const deployment = await readDetails(context, await context.records.get(name, {}), {})
     const vm = { ...(await kit.disks.templates({}))[0]!.vm, isIsolated }
     await kit.disks.erase(name, {})
     await kit.disks.createFrom(

@@ -12,7 +12,7 @@ import {
 import type { PlacementRules } from '@mycelium/component/core'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { type Survival, SURVIVALS } from '../../../core/model/survival-costs.ts'
-import { SHARE_NAME } from '../../shares/commands.ts'
+import { SHARE_NAME } from '../../schemas/share-name.ts'
 
 export interface ProjectOptions extends NodeOptions, PlacementRules {
   readonly plan?: true
