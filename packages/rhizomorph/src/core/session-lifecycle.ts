@@ -130,7 +130,7 @@ export class SessionLifecycle<Message extends OutgoingMessage> {
     this.linkLost(number, { why }, now, link.heardAt)
   }
 
-  linkLost(number: number, loss: LossReason, now: MonotonicMs, heardAt = now): void {
+  linkLost(number: number, loss: LossReason, now: MonotonicMs, heardAt: MonotonicMs = now): void {
     const { links, sender, lanes, reports, effects, paths } = this.#parts
     const link = links.get(number)
     if (link === undefined) return
