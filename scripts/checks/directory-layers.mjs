@@ -32,7 +32,7 @@ export const directoryLayers = {
     ['component/'],
   ],
   'packages/compose/src/core': [
-    ['model/', 'fair-share', 'progress'],
+    ['model/', 'fair-share', 'progress', 'short-list'],
     ['apply/', 'data/', 'git/', 'serial/'],
     ['https/', 'shares/'],
     ['status/'],

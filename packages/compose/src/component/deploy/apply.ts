@@ -5,9 +5,10 @@ import { rollsBackOnFailure } from '../../core/status/failure-action.ts'
 import { isTroubled } from '../../core/status/project-health.ts'
 import { digest } from '../../engine/api/digest.ts'
 import type { ProjectChanges } from '../../engine/apply/apply.ts'
+import type { ProjectEngine } from '../../engine/project-engine.ts'
 import { type Call, SHARED_STATE } from '../call.ts'
 import type { ProjectView } from '../commands.ts'
-import { explainingFailure } from '../guest/vm.ts'
+import { findGuest, isolatedNote } from '../guest/vm.ts'
 import { publishSite, siteOf } from '../https/sites.ts'
 import { ProjectNetworks } from '../private-networks/membership.ts'
 import { describeSettled, wayBack } from '../status/describe.ts'
@@ -42,13 +43,10 @@ export async function applyOrder(
 ): Promise<ProjectChanges> {
   const { context, name } = change
   const replace = () =>
-    change
-      .withEngine(call, (engine, { onProgress }) => {
-        call.waitFor(`the engine of ${name} to apply the project`)
-        const { replacesFailure } = change.record.pending ?? {}
-        return engine.apply(source, { open, onProgress, replacesFailure, signal: call.signal })
-      })
-      .catch(explainingFailure(context, change.record, call))
+    withPulls(change, 'apply the project', call, (engine, { onProgress }) => {
+      const { replacesFailure } = change.record.pending ?? {}
+      return engine.apply(source, { open, onProgress, replacesFailure, signal: call.signal })
+    })
   const done = await (rollsBackOnFailure(source.model)
     ? withFailureAction(change, call, replace)
     : replace())
@@ -68,17 +66,37 @@ export async function applyOrder(
 export async function applyUpdate(change: Change, call: Call): Promise<string[]> {
   const { context, name } = change
   const { changes } = await withFailureAction(change, call, () =>
-    change
-      .withEngine(call, (engine) => {
-        call.waitFor(`the engine of ${name} to update the images`)
-        return engine.update({ ...call, replacesFailure: change.record.pending?.replacesFailure })
-      })
-      .catch(explainingFailure(context, change.record, call)),
+    withPulls(change, 'update the images', call, (engine) =>
+      engine.update({ ...call, replacesFailure: change.record.pending?.replacesFailure }),
+    ),
   )
   // An update does not complete a deploy that has failed.
   const isDeployed = change.record.stage === 'deployed'
   await completeApplying(change, isDeployed ? await retireUndoPoint(context, name, call) : {}, call)
   return changes
+}
+
+/** Runs work that may pull images. If it fails in a guest without egress, the error says so. */
+export async function withPulls<Result>(
+  change: Change,
+  purpose: string,
+  call: Call,
+  work: (engine: ProjectEngine, call: Call) => Promise<Result>,
+): Promise<Result> {
+  try {
+    return await change.withEngine(call, (engine, own) => {
+      call.waitFor(`the engine of ${change.name} to ${purpose}`)
+      return work(engine, own)
+    })
+  } catch (error) {
+    if (error instanceof Error && codeOf(error) === 'ERR_COMPOSE_FAILED') {
+      // The gateways of a new guest open while it boots, so read its current state.
+      const vm = await findGuest(change.context, change.record, call).catch(() => undefined)
+      if (vm?.isIsolated) error.message += `; ${isolatedNote(change)}`
+      else if (vm?.noWayOut !== undefined) error.message += `; ${vm.noWayOut}`
+    }
+    throw error
+  }
 }
 
 function completeApplying(change: Change, fields: Partial<ProjectRecord>, call: Call) {

@@ -5,10 +5,10 @@ import type { ProjectEngine } from '../../engine/project-engine.ts'
 import type { Call } from '../call.ts'
 import type { Input, Result } from '../commands.ts'
 import type { Context } from '../context.ts'
-import { checkStarted, explainingFailure, guestOf } from '../guest/vm.ts'
+import { checkStarted, guestOf } from '../guest/vm.ts'
 import { siteOf } from '../https/sites.ts'
 import { changeUpdates } from '../update-store.ts'
-import { applyUpdate, verifyServices } from './apply.ts'
+import { applyUpdate, verifyServices, withPulls } from './apply.ts'
 import { Change } from './change.ts'
 import { handlingErrors } from './failure.ts'
 import { finishPublishing } from './resume.ts'
@@ -24,12 +24,7 @@ export async function update(
   checkStarted(await guestOf(context, await context.records.get(name, call), call))
   const change = await Change.begin(context, name, { kind: 'update' }, call)
   const inEngine = <Answer>(work: (engine: ProjectEngine) => Promise<Answer>): Promise<Answer> =>
-    change
-      .withEngine(call, (engine) => {
-        call.waitFor(`the engine of ${name} to update the images`)
-        return work(engine)
-      })
-      .catch(explainingFailure(context, change.record, call))
+    withPulls(change, 'update the images', call, work)
   return await handlingErrors(change, call, async () => {
     const changes = only === 'images' ? [] : await renewSystem(change, call)
     if (only === undefined && siteOf(change.record)?.isPassedThrough === false)

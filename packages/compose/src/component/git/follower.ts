@@ -11,7 +11,7 @@ import { findGuest } from '../guest/vm.ts'
 import { isOutage, withProjectLock } from '../project-lock.ts'
 import type { ProjectRecord } from '../store.ts'
 import { obstacleOf } from '../updates/attempt.ts'
-import { beginGuarded, refuseCandidate } from '../updates/guard.ts'
+import { beginGuarded } from '../updates/guard.ts'
 import { type CandidateKinds, IN_ENGINE, SCHEDULED_KINDS } from '../updates/kinds.ts'
 import { withTurn } from '../updates/turn.ts'
 import { lacksDelegation, setFollowing } from '../deploy/following.ts'
@@ -132,9 +132,7 @@ async function followOnce(
   )
   const begin = async (own: Call): Promise<void> => {
     const now = await context.records.get(name, own)
-    if (now.following?.id !== following.id) return
-    if (cause === undefined) await beginGuarded(context, name, candidate, own)
-    else await refuseCandidate(context, name, candidate, cause, own)
+    if (now.following?.id === following.id) await beginGuarded(context, name, candidate, own, cause)
   }
   const locked = (own: Call) => withProjectLock(context, name, own, begin, 'fail')
   await withTurn(context, record, call, locked)

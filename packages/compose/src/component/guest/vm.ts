@@ -116,20 +116,3 @@ export function isolatedNote({ name }: Pick<ProjectRecord, 'name'>): string {
 export function ownerOf({ name, id }: ProjectRecord): string {
   return `project ${name} ${id}`
 }
-
-/** Returns a `catch` handler that rethrows, adding the likely cause if the guest has no egress. */
-export function explainingFailure(
-  context: Context,
-  record: ProjectRecord,
-  options: AbortOptions,
-): (error: unknown) => Promise<never> {
-  return async (error) => {
-    if (error instanceof Error && codeOf(error) === 'ERR_COMPOSE_FAILED') {
-      // The gateways of a new guest open while it boots, so read its current state.
-      const vm = await findGuest(context, record, options).catch(() => undefined)
-      if (vm?.isIsolated) error.message += `; ${isolatedNote(record)}`
-      else if (vm?.noWayOut !== undefined) error.message += `; ${vm.noWayOut}`
-    }
-    throw error
-  }
-}

@@ -7,7 +7,7 @@ import { measure } from '../status/usage.ts'
 import { isRefloored, newVmOf } from '../guest/vm.ts'
 import type { ProjectRecord } from '../store.ts'
 
-interface Change {
+interface Resize {
   readonly record: ProjectRecord
   readonly vm: Vm
   readonly settings: ProjectSettings
@@ -16,7 +16,7 @@ interface Change {
 /** Adds to the guest's warnings if other programs use the memory that a new size takes. */
 export async function surveyGrowth(
   context: Context,
-  { record, vm, settings }: Change,
+  { record, vm, settings }: Resize,
   call: Call,
 ): Promise<Pick<Result<'project.plan'>, 'warnings' | 'crowded'>> {
   if (settings.memoryMebibytes === vm.memoryMebibytes && !isRefloored(vm, settings)) return {}
@@ -34,7 +34,7 @@ export async function surveyGrowth(
  */
 export async function surveyRoom(
   context: Context,
-  { record, vm, settings }: Change,
+  { record, vm, settings }: Resize,
   { signal, waitFor }: Call,
 ): Promise<string[]> {
   if (vm.survive !== 'restart' || vm.state !== 'running' || !isConverted(vm, settings)) return []

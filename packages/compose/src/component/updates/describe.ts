@@ -1,6 +1,7 @@
 /** Says what is known about the updates of a project, for `ps`, the page and the verdict. */
 import type { Finding } from '@mycelium/component'
 import { toDo } from '@mycelium/interface/errors'
+import { shortList } from '../../core/short-list.ts'
 import { STEPS, UPDATED_PARTS } from '../../constants.ts'
 import type { GuardedChange } from '../../core/updates/guarded-change.ts'
 import { isHalted, NOT_RUNNING } from '../../core/updates/outcomes.ts'
@@ -20,12 +21,9 @@ const ANSWER_MS_MAX = 3 * 86_400_000
 /** The most services that a text lists. */
 const LISTED_MAX = 4
 
-type Updates = NonNullable<ProjectView['updates']>
+export const listed = (names: readonly string[]): string => shortList(names, LISTED_MAX)
 
-export function listed(names: readonly string[]): string {
-  const more = names.length > LISTED_MAX ? ` and ${names.length - LISTED_MAX} more` : ''
-  return names.slice(0, LISTED_MAX).join(', ') + more
-}
+type Updates = NonNullable<ProjectView['updates']>
 
 /** Returns the fields of a project's view. `notes` has its further notes. */
 export function describeUpdates(

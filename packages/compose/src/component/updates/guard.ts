@@ -8,7 +8,6 @@ import {
   type Candidate,
   DROPPED_MS_MAX,
   endAs,
-  type GuardedChange,
   newChange,
   type StepResult,
 } from '../../core/updates/guarded-change.ts'
@@ -36,41 +35,21 @@ const RETRY_MS = 5_000
 const LOG_LINES_MAX = 40
 const LOG_MS_MAX = 30_000
 
-/** Begins a change, which the `Finisher` then runs. Resolves with the reason if it does not. */
+/**
+ * Begins a change, which the `Finisher` then runs. Resolves with the reason if it does not.
+ * @param refusal - if given, the change only reports the candidate with this cause, and rejects it
+ */
 export async function beginGuarded(
-  context: Context,
+  { records, clock }: Context,
   name: string,
   candidate: Candidate,
   call: Call,
+  refusal?: string,
 ): Promise<string | undefined> {
-  return await store(
-    context,
-    name,
-    newChange(randomUUID(), candidate, context.clock.unixMs()),
-    call,
-  )
-}
-
-/** Like {@link beginGuarded}, but only reports the candidate and rejects it. */
-export async function refuseCandidate(
-  context: Context,
-  name: string,
-  candidate: Candidate,
-  cause: string,
-  call: Call,
-): Promise<string | undefined> {
-  const change = { ...newChange(randomUUID(), candidate, context.clock.unixMs()), causes: [cause] }
-  return await store(context, name, endAs(change, 'refused'), call)
-}
-
-async function store(
-  { records }: Context,
-  name: string,
-  change: GuardedChange,
-  call: Call,
-): Promise<string | undefined> {
+  const begun = newChange(randomUUID(), candidate, clock.unixMs())
+  const change = refusal === undefined ? begun : endAs({ ...begun, causes: [refusal] }, 'refused')
   const record = await records.get(name, call)
-  const obstacle = obstacleTo(record, change.candidate.keys, change.begunAt)
+  const obstacle = obstacleTo(record, candidate.keys, change.begunAt)
   if (obstacle === undefined) await records.change(record, () => ({ guarded: { ...change } }), call)
   return obstacle
 }

@@ -1,4 +1,5 @@
 /** Three-way merge of project files: the local, the last uploaded and the guest's version. */
+import { shortList } from '../short-list.ts'
 import type { ProjectFile } from '../model/project-source.ts'
 
 /** The type and content of a path. */
@@ -221,9 +222,7 @@ const NAMED_MAX = 20
 
 function line(paths: readonly string[], what: string): string[] {
   if (paths.length === 0) return []
-  const more = paths.length > NAMED_MAX ? ` and ${paths.length - NAMED_MAX} more` : ''
-  const named = paths.slice(0, NAMED_MAX).join(', ')
-  return [`${paths.length > 1 ? 'files' : 'file'} ${named}${more}: ${what}`]
+  return [`${paths.length > 1 ? 'files' : 'file'} ${shortList(paths, NAMED_MAX)}: ${what}`]
 }
 
 const writtenPaths = ({ put, modes }: FileMerge): string[] =>

@@ -1,6 +1,7 @@
 /** Lists what is wrong with a project whose guest runs, for `ps`, the verdict and the history. */
 import { toDo } from '@mycelium/interface/errors'
 import { type DelayedGuest, delayTroubleOf } from '@mycelium/vms/core'
+import { shortList } from '../short-list.ts'
 import type { Unanswered } from './client-view.ts'
 import { type Conditions, isTroubled, type ProjectState } from './project-health.ts'
 import type { Shortages } from './usage.ts'
@@ -116,9 +117,7 @@ function each(kind: Trouble['kind'], messages: readonly string[] = [], fix = '')
 
 /** Returns a text that names the first labels, or none if there is no label. */
 export function listed(start: string, labels: readonly string[] = []): string[] {
-  const more = labels.length > LISTED_MAX ? ` and ${labels.length - LISTED_MAX} more` : ''
-  const text = `${start} ${labels.slice(0, LISTED_MAX).join(', ')}${more}`.trimStart()
-  return labels.length > 0 ? [text] : []
+  return labels.length > 0 ? [`${start} ${shortList(labels, LISTED_MAX)}`.trimStart()] : []
 }
 
 function serviceTroubles(facts: ProjectFacts): Trouble[] {

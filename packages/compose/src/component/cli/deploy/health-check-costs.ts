@@ -1,5 +1,6 @@
 /** Says in a plan what the health checks of a model cost, and which services lack one. */
 import { bytesText, renderDuration } from '@mycelium/component/core'
+import { shortList } from '../../../core/short-list.ts'
 import type {
   ComposeModel,
   ComposeService,
@@ -39,17 +40,14 @@ export function healthCheckLines(
     .sort((one, other) => other.runCount - one.runCount)
   if (checks.length === 0) return []
   const runCount = Math.ceil(checks.reduce((sum, check) => sum + check.runCount, 0))
-  const named = checks
-    .slice(0, NAMED_MAX)
-    .map(({ name, intervalMs }) => `${name} every ${renderDuration(intervalMs)}`)
-  const more = checks.length > NAMED_MAX ? ` and ${checks.length - NAMED_MAX} more` : ''
+  const named = checks.map(({ name, intervalMs }) => `${name} every ${renderDuration(intervalMs)}`)
   const cost =
     survive === 'memory' && standbyCount > 0
       ? `they add roughly ${bytesText(runCount * RUN_BYTES * standbyCount)} a day to the ` +
         "guest's other traffic to standbys, or more if they start a large program"
       : 'each takes CPU time, and makes Docker write to its disk'
   return [
-    `${named.join(', ')}${more}: up to ${runCount} health checks a day`,
+    `${shortList(named, NAMED_MAX)}: up to ${runCount} health checks a day`,
     `${cost}; a longer interval costs less`,
   ]
 }

@@ -3,6 +3,7 @@
  */
 import { memoryFor } from '@mycelium/vms/cli'
 import { isElastic, linkLines } from '@mycelium/vms/core'
+import { shortList } from '../../../core/short-list.ts'
 import { publishedPortsOf } from '../../../core/model/lan-ports.ts'
 import type { ProjectSource } from '../../../core/model/project-source.ts'
 import type { GuestSettings, Selection } from '../../../core/read/select-model.ts'
@@ -218,7 +219,4 @@ export const warningLine = (warning: string): string => `warning: ${warning}`
 export const counted = (count: number, noun: string): string =>
   `${count} ${noun}${count === 1 ? '' : 's'}`
 
-function listed(names: readonly string[]): string {
-  const more = names.length - LISTED_MAX
-  return `${names.slice(0, LISTED_MAX).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
-}
+const listed = (names: readonly string[]): string => shortList(names, LISTED_MAX)
