@@ -16,7 +16,7 @@ import {
   encodeDeviceState,
   encodeStateDifference,
 } from '../src/core/checkpoint/state-difference.ts'
-import type { Qemu } from '../src/qemu/qemu-types.ts'
+import type { Qemu } from '../src/qemu/qemu.ts'
 import { startStandby } from './kit/standby.ts'
 import { boot, prepareGuestHost, startGuest } from './kit/guest.ts'
 

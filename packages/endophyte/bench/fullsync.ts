@@ -25,7 +25,7 @@ import { createSystemRandom } from '@mycelium/identity'
 import { createUnixChannels } from '@mycelium/rhizomorph'
 import { median, spread } from '@mycelium/test-support/statistics'
 import { migrationEnd } from '../src/qemu/migration.ts'
-import type { Qemu } from '../src/qemu/qemu-types.ts'
+import type { Qemu } from '../src/qemu/qemu.ts'
 import { BARE_PURPOSE, hashOf, startStandby } from './kit/standby.ts'
 import { cpuSecondsOf, ownCpuSeconds } from '@mycelium/test-support/cpu-time'
 import {

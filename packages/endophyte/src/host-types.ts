@@ -15,19 +15,19 @@ import type {
 } from '@mycelium/interface'
 import type { HeldLease } from '@mycelium/lease'
 import type {
-  StandbyPhase,
   Compression,
   EncodedBytes,
   EncodingStats,
   PacerInit,
   Pacing,
+  StandbyPhase,
   TrackerInfo,
   TrackerTierName,
 } from '@mycelium/ram'
 import type { UnprotectedPolicy } from './core/checkpoint/protection.ts'
 import type { DiskScrubResult } from './disk/disk-scrub.ts'
 import type { DiskSnapshots } from './disk/disk-snapshots.ts'
-import type { GuardedMachineInit } from './machine/guarded-machine.ts'
+import type { GuardedMachineInit } from './machine/machine-init.ts'
 import type { Heirs } from './machine/machine.ts'
 import type { Balloon } from './qemu/balloon.ts'
 

@@ -7,13 +7,13 @@ import { ActiveVm } from './active/active.ts'
 import { StandbyVm, type TakenOver } from './standby/standby.ts'
 import { holdsAll, type LastLease } from './core/disk/disk-state.ts'
 import { bootRecords, isLasting } from './core/lease/lease-request.ts'
-import type { QemuRole } from './core/qemu/qemu-command.ts'
+import type { QemuRole } from './core/qemu/qemu-machine.ts'
 import { decodeVmRecord, encodeVmRecord } from './core/vm-record.ts'
 import type { FinalCheckpoint } from './checkpoint/checkpoint-loop.ts'
 import type { DiskScrubResult } from './disk/disk-scrub.ts'
 import type { DiskSnapshots } from './disk/disk-snapshots.ts'
 import { GuestEndedError, NotInSyncError, NotMovedError } from './errors.ts'
-import { giveBack } from './lease/release-lease.ts'
+import { releaseLease } from './lease/release-lease.ts'
 import type {
   ActiveMemory,
   EndophyteEvents,
@@ -24,8 +24,7 @@ import type {
   StartOptions,
   VmConfig,
 } from './host-types.ts'
-import type { Machine } from './machine/machine.ts'
-import type { Heirs } from './machine/machine.ts'
+import type { Heirs, Machine } from './machine/machine.ts'
 import { regain } from './active/regain.ts'
 
 /** The host's dependencies without the machine, which a factory supplies. */
@@ -130,7 +129,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
       await this.#activate({ lease, record: encodeVmRecord(initial) })
     } catch (error) {
       await machine.stop()
-      await giveBack(lease, clock)
+      await releaseLease(lease, clock)
       throw error
     }
   }
@@ -172,7 +171,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     standby.setLeaseRequired(this.#isLeaseRequired)
     await standby.start(kept)
     this.#emitMachine(machine)
-    this.#continued = this.#continue(standby)
+    this.#continued = this.#awaitTakeover(standby)
   }
 
   setPeers(peers: readonly NodeId[]): void {
@@ -251,7 +250,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
       throw new NotInSyncError(`${to} is not an in-sync standby of ${this.#config.vm}`)
     }
     const last = await this.#active.handOver(to, isStaying)
-    const isBack = await this.#keep(last, new GuestEndedError(`the guest was moved to ${to}`))
+    const isBack = await this.#keepPaused(last, new GuestEndedError(`the guest was moved to ${to}`))
     if (isBack) throw new NotMovedError(`${to} did not resume the guest`)
   }
 
@@ -260,9 +259,9 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
    * it stays as a standby.
    * @returns true if the guest had to resume here instead
    */
-  async #keep(last: FinalCheckpoint, reason: Error | undefined): Promise<boolean> {
+  async #keepPaused(last: FinalCheckpoint, reason: Error | undefined): Promise<boolean> {
     this.#active = undefined
-    const followed = this.#follow(last, reason)
+    const followed = this.#awaitSuccessor(last, reason)
     this.#continued = followed.then(
       () => {},
       () => {},
@@ -270,12 +269,12 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     return await followed
   }
 
-  async #follow(last: FinalCheckpoint, reason: Error | undefined): Promise<boolean> {
+  async #awaitSuccessor(last: FinalCheckpoint, reason: Error | undefined): Promise<boolean> {
     const { name: from, state } = last
     const { clock, port } = this.#deps
     const { signal } = this.#stopping
     const regaining = regain(this.#deps, this.#config, { epochs: this.#epochs, signal })
-    const failure = last.base && (await this.#stay(last, regaining))
+    const failure = last.base && (await this.#stayAsStandby(last, regaining))
     if (last.base && !failure) return false
     const before = this.#machine
     const regained = await regaining.catch((error: unknown) => {
@@ -308,7 +307,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
    *
    * @returns why it is no standby, if it is none
    */
-  async #stay(
+  async #stayAsStandby(
     last: FinalCheckpoint,
     regaining: Promise<TakenOver | undefined>,
   ): Promise<Error | undefined> {
@@ -333,7 +332,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
   }
 
   async stop(): Promise<void> {
-    this.#stopping.abort(stopped())
+    this.#stopping.abort(new GuestEndedError('the host was stopped'))
     await this.#active?.stop()
     await this.#standby?.stop()
     // This makes a start that is still in progress fail.
@@ -349,7 +348,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
   }
 
   /** Waits for the standby's outcome, and becomes the active host after a takeover. */
-  async #continue(standby: StandbyVm): Promise<void> {
+  async #awaitTakeover(standby: StandbyVm): Promise<void> {
     const outcome = await standby.outcome
     if (outcome instanceof Error) {
       await standby.stop()
@@ -368,7 +367,7 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
     } catch (error) {
       await this.#machine?.stop()
       await taken.continuation?.primary.stop()
-      await giveBack(taken.lease, this.#deps.clock)
+      await releaseLease(taken.lease, this.#deps.clock)
       this.#settle(errorOf(error))
     }
   }
@@ -395,9 +394,9 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
         this.emit('status', {
           text: 'the lease is lost: the guest is paused until it runs elsewhere',
         })
-        this.#keep(kept, reason).catch(() => {}) // `ended` reports the error
+        this.#keepPaused(kept, reason).catch(() => {}) // `ended` reports the error
       }
-      // After a handover, `#follow` decides how this host ends.
+      // After a handover, `#awaitSuccessor` decides how this host ends.
       else if (!active.hasLeft) this.#settle(reason)
     })
     await active.start()
@@ -407,8 +406,4 @@ export class VmHost extends TypedTarget<EndophyteEvents> implements EndophyteHos
   #settle(reason: Error | undefined): void {
     if (!this.#stopping.signal.aborted) this.#end.resolve(reason)
   }
-}
-
-function stopped(): GuestEndedError {
-  return new GuestEndedError('the host was stopped')
 }

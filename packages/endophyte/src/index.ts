@@ -12,7 +12,7 @@ import { createBoottimeClock, createPacer } from '@mycelium/ram'
 import { BootingVmHost } from './booting/booting-host.ts'
 import type { BootingConfig, BootingHost, BootingHostDeps } from './booting/types.ts'
 import { INTERVAL_MS_MAX, INTERVAL_MS_MIN, MAX_DELAY_RANGE } from './constants.ts'
-import { GuardedMachines } from './machine/machine-factory.ts'
+import { MachineFactory } from './machine/machine-factory.ts'
 import { pacerInitOf } from './checkpoint/guest-pacing.ts'
 import type { EndophyteHost, EndophyteHostDeps, VmConfig } from './host-types.ts'
 import { VmHost } from './host.ts'
@@ -26,7 +26,7 @@ export type {
   DiskRequest,
 } from './booting/types.ts'
 export type { BootOrder } from './core/booting/boot-turn.ts'
-export { KERNEL_ARGUMENTS_BYTES_MAX } from './core/qemu/qemu-command.ts'
+export { KERNEL_ARGUMENTS_BYTES_MAX } from './core/qemu/qemu-machine.ts'
 export { type DiskState, holdsAll, type LastLease } from './core/disk/disk-state.ts'
 export { type DiskCopyOptions, exportDisk, importDisk } from './disk/disk-export.ts'
 export { asideFolderOf, readDiskState, readDiskTime, setAsideIfAhead } from './disk/disk-files.ts'
@@ -49,8 +49,6 @@ export type {
 } from './machine/guard.ts'
 export type {
   BootDevices,
-  DiskContent,
-  DiskInit,
   GicVersion,
   GuestHardware,
   LocalDisk,
@@ -58,8 +56,9 @@ export type {
   NetworkCardInit,
   QemuAccelerator,
   QemuArchitecture,
-} from './core/qemu/qemu-command.ts'
-export type { GuardedMachineInit, GuestFiles } from './machine/guarded-machine.ts'
+} from './core/qemu/qemu-machine.ts'
+export type { DiskContent, DiskInit } from './core/disk/disk-init.ts'
+export type { GuardedMachineInit, GuestFiles } from './machine/machine-init.ts'
 export type { QmpVersion } from './core/qemu/qmp-session.ts'
 export type { QemuVersion } from './core/qemu/qemu-probe.ts'
 export {
@@ -186,7 +185,7 @@ export function createEndophyteHost(
   }
   checkRealRange('ttlMs', ttlMs, [LEASE_TTL_MS_MIN, LEASE_TTL_MS_MAX])
   createPacer(pacerInitOf(config)) // validates the pacing settings now, not at a takeover
-  const machines = new GuardedMachines(deps.machine)
+  const machines = new MachineFactory(deps.machine)
   const host = new VmHost(withClock(deps, createBoottimeClock), config, (role, region) =>
     machines.create(role, region),
   )
@@ -203,6 +202,6 @@ export function createBootingHost(
   config: BootingConfig,
 ): BootingHost {
   checkRealRange('ttlMs', config.ttlMs, [LEASE_TTL_MS_MIN, LEASE_TTL_MS_MAX])
-  const machines = new GuardedMachines(deps.machine)
+  const machines = new MachineFactory(deps.machine)
   return new BootingVmHost(withClock(deps, createBoottimeClock), config, machines)
 }

@@ -171,18 +171,20 @@ export const DISK_BUGS: readonly DiskBug[] = [
       96,
     ],
     [
-      'a flush is not sent if all its writes went ahead',
-      'writes.length === done &&',
-      'writes.length === 0 &&',
-      LOST_ON_STANDBY,
-      9,
-    ],
-    [
       'writes that went ahead count for later checkpoints too',
       'follower.aheadCount = 0',
       '',
       /missed a write|not that of its checkpoint/,
       0,
+    ],
+  ]),
+  ...inFile('disk/disk-follower.ts', [
+    [
+      'a flush is not sent if all its writes went ahead',
+      'writes.length === done &&',
+      'writes.length === 0 &&',
+      LOST_ON_STANDBY,
+      9,
     ],
   ]),
   ...inFile('disk/guest-disk.ts', [

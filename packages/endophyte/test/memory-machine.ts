@@ -5,10 +5,11 @@ import type { HeldLease } from '@mycelium/lease'
 import { createRegion, PAGE_BYTES, type Region } from '@mycelium/ram'
 import { QemuClosedError, QemuPausedError } from '../src/errors.ts'
 import type { Heirs } from '../src/index.ts'
-import type { DiskInit } from '../src/core/qemu/qemu-command.ts'
+import type { DiskInit } from '../src/core/disk/disk-init.ts'
 import { DiskFolder } from '../src/disk/disk-folder.ts'
 import { GuestDisk } from '../src/disk/guest-disk.ts'
-import type { Machine, MachineEvents, StoppedState } from '../src/machine/machine.ts'
+import type { Machine, MachineEvents } from '../src/machine/machine.ts'
+import type { SavedState } from '../src/qemu/qemu-types.ts'
 import { frameOf, numbersIn } from './number-frames.ts'
 
 export const PAGES = 64
@@ -129,7 +130,7 @@ export class MemoryMachine extends TypedTarget<MachineEvents> implements Machine
     this.heirs = heirs
   }
 
-  stopAndSaveState(): StoppedState {
+  stopAndSaveState(): SavedState {
     const stopped = this.#stopForSave()
     const state = stopped.then(async () => {
       await this.onSave()

@@ -12,7 +12,7 @@ import {
   MEMORY_BYTES_MIN,
   MEMORY_BYTES_STEP,
   VCPUS_MAX,
-} from '../src/core/qemu/qemu-command.ts'
+} from '../src/core/qemu/qemu-machine.ts'
 import { STATE_BYTES_MAX } from '../src/core/checkpoint/state-difference.ts'
 import { IN_SYNC_MAX } from '../src/core/vm-record.ts'
 import { BACKLOG_MS, WRITE_BACK_LIMITS } from '../src/core/disk/write-back.ts'

@@ -63,7 +63,7 @@ export const RESYNC_BUGS: readonly DiskBug[] = [
       1,
     ],
   ]),
-  ...inFile('disk/disk-source.ts', [
+  ...inFile('disk/resync-sender.ts', [
     [
       'progress holds for regions written since',
       'disk.listeners.add(this.#attempts)',
@@ -78,6 +78,8 @@ export const RESYNC_BUGS: readonly DiskBug[] = [
       ENDLESS,
       0,
     ],
+  ]),
+  ...inFile('disk/disk-source.ts', [
     [
       'marks start at a checkpoint that no standby stores',
       '?.writtenEpoch ?? 0',

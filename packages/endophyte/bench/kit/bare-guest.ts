@@ -9,7 +9,7 @@ import { openTap } from '@mycelium/gateway'
 import { networkKernelArguments, prepareRedisGuest } from '@mycelium/images'
 import { createRegion } from '@mycelium/ram'
 import { joinStream } from '../../src/core/qemu/migration-stream.ts'
-import type { Qemu } from '../../src/qemu/qemu-types.ts'
+import type { Qemu } from '../../src/qemu/qemu.ts'
 import { probeQemu } from '../../src/qemu/probe.ts'
 import { startQemu } from './guest.ts'
 
@@ -58,7 +58,8 @@ async function move(next: Qemu): Promise<number> {
   const { stopped, state } = running.stopAndSaveState()
   await stopped
   const stoppedAt = performance.now()
-  await next.loadAndContinue(joinStream(head, await state))
+  await next.load(joinStream(head, await state))
+  await next.cont()
   const stoodMs = performance.now() - stoppedAt
   ;[running, other] = [next, running]
   for (const frames of held) running.deliver(frames)

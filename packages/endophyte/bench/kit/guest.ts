@@ -7,13 +7,12 @@ import {
   prepareGuestImage,
 } from '@mycelium/images'
 import { createRegion, type Region } from '@mycelium/ram'
-import type { QemuMachine } from '../../src/core/qemu/qemu-command.ts'
+import type { QemuMachine } from '../../src/core/qemu/qemu-machine.ts'
 import { cpuModelOf } from '../../src/core/qemu/qemu-probe.ts'
 import { createDeadlineRegion, spawnGuarded } from '../../src/machine/guard.ts'
 import { probeAccelerator } from '../../src/probe/probe-accelerator.ts'
 import { probeQemu, type QemuProbe } from '../../src/qemu/probe.ts'
-import { createQemu } from '../../src/qemu/qemu.ts'
-import type { Qemu } from '../../src/qemu/qemu-types.ts'
+import { Qemu } from '../../src/qemu/qemu.ts'
 import type { QemuSpawner } from '../../src/qemu/spawner.ts'
 
 /** The time limit for a boot, which allows for emulation on a busy machine. */
@@ -77,7 +76,7 @@ export async function startQemu(host: GuestHost, region: Region, init: QemuSetti
   const { role, kernelArguments, networkCard, isSandboxed = true, isMemoryPrivate = false } = init
   const { architecture, binary, machineType } = host.qemu
   const page = createDeadlineRegion()
-  const qemu = createQemu(
+  const qemu = new Qemu(
     { spawner: createGuardSpawner(page, isSandboxed) },
     {
       binary,

@@ -7,7 +7,8 @@ import { flushesInPause } from '../../src/core/disk/guest-flushes.ts'
 import { GuestDisk } from '../../src/disk/guest-disk.ts'
 import { QemuClosedError } from '../../src/errors.ts'
 import type { DiskInit } from '../../src/index.ts'
-import type { Machine, MachineEvents, StoppedState } from '../../src/machine/machine.ts'
+import type { Machine, MachineEvents } from '../../src/machine/machine.ts'
+import type { SavedState } from '../../src/qemu/qemu-types.ts'
 import { sweepVcpuQuotas, VcpuQuota } from '../../src/machine/vcpu-quota.ts'
 import { VcpuWatch } from '../../src/machine/vcpu-watch.ts'
 import { answerTo, SEGMENT_BYTES } from './client-port.ts'
@@ -92,7 +93,7 @@ export class WriterMachine extends TypedTarget<MachineEvents> implements Machine
     }
   }
 
-  stopAndSaveState(): StoppedState {
+  stopAndSaveState(): SavedState {
     this.#quota?.lift()
     const stopped = this.#ask(PAUSE)
     const state = stopped.then(() => DEVICE_STATE)

@@ -12,7 +12,7 @@ import type { DiskScrubResult } from '../disk/disk-scrub.ts'
 import type { DiskSource } from '../disk/disk-source.ts'
 import { CheckpointLoop, type FinalCheckpoint } from '../checkpoint/checkpoint-loop.ts'
 import { DiskError, GuestEndedError, QmpLostError } from '../errors.ts'
-import { giveBack, handOver } from '../lease/release-lease.ts'
+import { releaseLease, transferLease } from '../lease/release-lease.ts'
 import type {
   EndophyteEvents,
   EndophyteStats,
@@ -20,9 +20,8 @@ import type {
   VmConfig,
   WatchPeer,
 } from '../host-types.ts'
-import type { Machine } from '../machine/machine.ts'
+import type { Machine, MachineEvents } from '../machine/machine.ts'
 import { OutputCommit } from '../checkpoint/output-commit.ts'
-import { forwardFrames } from '../checkpoint/forward-frames.ts'
 import { settleWithin } from '../sleep.ts'
 import { StandbyLinks } from './standby-links.ts'
 import type { TakenOver } from '../standby/standby.ts'
@@ -30,6 +29,7 @@ import { startPrimary } from '../checkpoint/start-primary.ts'
 import { StatusLines } from '../status-lines.ts'
 import { describeTracker } from '../checkpoint/tracker-tiers.ts'
 import { watchFaults } from '../watch-faults.ts'
+import { listen } from '../listen.ts'
 
 export interface ActiveDeps {
   readonly machine: Machine
@@ -60,7 +60,7 @@ export class ActiveVm {
   readonly #stalls: ActiveStalls
   /** The sending side of disk replication. It is set by `start` if the guest has a disk. */
   #disk: DiskSource | undefined
-  readonly #epochs: CheckpointLoop
+  readonly #checkpoints: CheckpointLoop
   /** Resolves when starting has ended. Never rejects. */
   #started: Promise<void> = Promise.resolve()
   #closing: Promise<unknown> = Promise.resolve()
@@ -96,7 +96,7 @@ export class ActiveVm {
         port: deps.port,
         emit,
         waiting: () => {
-          this.#epochs.wake()
+          this.#checkpoints.wake()
           this.#stalls.review()
         },
         unsettled: () => this.#disk?.unsettled,
@@ -114,9 +114,9 @@ export class ActiveVm {
     )
     const shared = { ...deps, commit: this.#commit, lines: this.#lines, signal }
     const sendingChanged = (): void => this.#stalls.review()
-    this.#epochs = new CheckpointLoop({ ...shared, sendingChanged }, config)
-    const changed = (): void => this.#epochs.wake()
-    const isSending = (): boolean => this.#epochs.isSending
+    this.#checkpoints = new CheckpointLoop({ ...shared, sendingChanged }, config)
+    const changed = (): void => this.#checkpoints.wake()
+    const isSending = (): boolean => this.#checkpoints.isSending
     const isExcluded = (peer: NodeId): boolean => this.#stalls.isExcluded(peer)
     const timedOut = (peer: NodeId): void => this.#stalls.timedOut(peer)
     const links = { hasDisk: machine.disk !== undefined, isSending, isExcluded, timedOut, changed }
@@ -151,18 +151,7 @@ export class ActiveVm {
     const { machine, lease, port, clock } = this.#deps
     const { signal } = this.#stopping
     const loseLease = (): void => this.#step({ type: 'lease-lost' })
-    const send = (frames: Uint8Array): void => {
-      this.#epochs.sent(frames)
-      this.#commit.send(frames)
-    }
-    forwardFrames({
-      machine,
-      port,
-      commit: { send },
-      lines: this.#lines,
-      signal,
-      fenced: loseLease,
-    })
+    port?.addEventListener('fenced', loseLease, { signal })
     if (lease.lost.aborted) loseLease()
     lease.lost.addEventListener('abort', loseLease, { signal })
     this.#disk = machine.disk?.use(
@@ -171,7 +160,7 @@ export class ActiveVm {
       {
         failed: (cause) => this.#diskFailed(cause),
         broken: (cause) => this.#step({ type: 'disk-broken', cause }),
-        budget: this.#epochs.budget,
+        budget: this.#checkpoints.budget,
       },
       { region: machine.region, clock },
     )
@@ -181,7 +170,7 @@ export class ActiveVm {
     this.#emitMoved(clock.now())
     // The record is updated only once the guest runs. Until then other hosts may resume it.
     this.#commit.protect({ type: 'begin' })
-    port?.receive((frames) => this.#epochs.receive(frames))
+    port?.receive((frames) => this.#checkpoints.receive(frames))
     const primary =
       this.#primary ??
       (await startPrimary(this.#deps, this.#config, { fencing: lease.epoch, signal }))
@@ -197,7 +186,7 @@ export class ActiveVm {
 
   async #replicate(primary: RamPrimary): Promise<void> {
     await this.#standbys.start(primary, this.#disk)
-    await this.#epochs.run(primary, this.#disk)
+    await this.#checkpoints.run(primary, this.#disk)
   }
 
   #emitMoved(at: MonotonicMs): void {
@@ -208,47 +197,32 @@ export class ActiveVm {
   }
 
   #listenToMachine(): void {
-    const { machine, clock } = this.#deps
+    const { machine, clock, emit } = this.#deps
     const { signal } = this.#stopping
-    machine.addEventListener(
-      'console',
-      ({ detail }) => {
-        const { lines } = detail
-        this.#deps.emit('console', { lines, at: clock.now() })
+    listen<MachineEvents>(machine, signal, {
+      console: ({ lines }) => {
+        emit('console', { lines, at: clock.now() })
         this.#commit.print(lines)
       },
-      { signal },
-    )
-    machine.addEventListener(
-      'paused',
-      () => {
-        this.#epochs.pausedByOther()
+      frames: ({ frames }) => {
+        this.#checkpoints.sent(frames)
+        this.#commit.send(frames)
       },
-      { signal },
-    )
-    machine.addEventListener(
-      'resumed',
-      () => {
-        this.#epochs.continuedByOther()
-      },
-      { signal },
-    )
-    machine.addEventListener(
-      'reset',
-      () => {
+      unplugged: ({ reason }) => this.#lines.say(`the guest has no network any more: ${reason}`),
+      paused: () => this.#checkpoints.pausedByOther(),
+      resumed: () => this.#checkpoints.continuedByOther(),
+      reset: () => {
         this.#lines.say('the guest restarted')
-        this.#deps.emit('reset', {})
+        emit('reset', {})
       },
-      { signal },
-    )
-    machine.addEventListener('shutdown', () => this.#poweredOff(), { signal })
-    machine.addEventListener(
-      'exited',
-      ({ detail }) => {
-        this.#step({ type: 'failed', error: new GuestEndedError(`QEMU ended: ${detail.reason}`) })
+      shutdown: () => {
+        this.#commit.hasEndedByItself = true
+        this.#checkpoints.poweredOff()
+        this.#step({ type: 'powered-off' })
       },
-      { signal },
-    )
+      exited: ({ reason }) =>
+        this.#step({ type: 'failed', error: new GuestEndedError(`QEMU ended: ${reason}`) }),
+    })
   }
 
   /** Sets the nodes that may be standbys. */
@@ -262,16 +236,16 @@ export class ActiveVm {
   }
 
   setMaxDelay(ms: number | undefined): void {
-    this.#epochs.budget.maxDelayMs = ms
+    this.#checkpoints.budget.maxDelayMs = ms
   }
 
   limitMemory(limits: MemoryLimits): void {
-    this.#epochs.limitMemory(limits)
+    this.#checkpoints.limitMemory(limits)
   }
 
   /** Sends page hashes with each checkpoint for the standbys to compare. This is slow. */
   setHashing(isOn: boolean): void {
-    this.#epochs.isHashing = isOn
+    this.#checkpoints.isHashing = isOn
   }
 
   /** See `EndophyteHost.scrubDisk`. Returns undefined if the guest has no disk. */
@@ -294,15 +268,17 @@ export class ActiveVm {
   stats(): EndophyteStats | undefined {
     if (this.#primary === undefined) return undefined
     const { epochs, sentBytes, pages, encodedBytes, backlogPages } = this.#primary.stats()
+    const { pacing, reports } = this.#checkpoints
     return {
       epochs,
-      sentBytes: sentBytes - this.#epochs.savedBytes,
+      sentBytes: sentBytes - reports.savedBytes,
       writtenBytes: this.#deps.machine.disk?.writtenBytes ?? 0,
       pages,
       encodedBytes,
       backlogPages,
       inSync: this.#commit.inSync.filter((id) => !this.#standbys.isAwaited(id)),
-      ...this.#epochs.stats(),
+      pacing,
+      ...reports.stats(),
     }
   }
 
@@ -310,12 +286,6 @@ export class ActiveVm {
   async shutDown(): Promise<void> {
     this.#step({ type: 'shut-down' })
     await this.ended
-  }
-
-  #poweredOff(): void {
-    this.#commit.hasEndedByItself = true
-    this.#epochs.poweredOff()
-    this.#step({ type: 'powered-off' })
   }
 
   /**
@@ -342,12 +312,12 @@ export class ActiveVm {
    */
   async handOver(to: NodeId, isStaying: boolean): Promise<FinalCheckpoint> {
     // This refusal must not reach the core, which would cancel the other final checkpoint.
-    this.#epochs.throwIfLeaving()
+    this.#checkpoints.throwIfLeaving()
     const place = { node: this.#config.self, to, ...(isStaying && { isStaying }) }
     const bootId = readBootId()
     let last: FinalCheckpoint
     try {
-      last = await this.#epochs.leave(to, (stoppedAt) => {
+      last = await this.#checkpoints.leave(to, (stoppedAt) => {
         const checkpoint = this.#commit.openEpoch - 1
         this.#step({ type: 'paused', departure: { ...place, checkpoint, stoppedAt, bootId } })
       })
@@ -401,15 +371,15 @@ export class ActiveVm {
         return this.#commit.protect(effect.input)
       case 'stay':
         this.#moved?.reject(effect.error)
-        return this.#epochs.stay(effect.error)
+        return this.#checkpoints.stay(effect.error)
       case 'capture-last':
-        this.#epochs.leave().then(
+        this.#checkpoints.leave().then(
           () => this.#step({ type: 'captured-last', isCaptured: true }),
           () => this.#step({ type: 'captured-last', isCaptured: false }), // no standby has it
         )
         return
       case 'end-checkpoints':
-        return this.#epochs.shutDown()
+        return this.#checkpoints.shutDown()
       case 'show-disk-error':
         return this.#lines.say(`the disk of the guest fails: ${messageOf(effect.cause)}`, 'disk')
       case 'end':
@@ -432,7 +402,7 @@ export class ActiveVm {
   async #transfer(to: NodeId): Promise<void> {
     const { holderOf = (id) => id } = this.#config
     this.#moved?.resolve()
-    await handOver(this.#deps.lease, holderOf(to), this.#deps.clock)
+    await transferLease(this.#deps.lease, holderOf(to), this.#deps.clock)
   }
 
   async #keep(): Promise<void> {
@@ -446,7 +416,7 @@ export class ActiveVm {
     await this.#started
     await this.#primary?.stop()
     await this.#loop
-    const state = await this.#epochs.saveState()
+    const state = await this.#checkpoints.saveState()
     await this.#disk?.unsettled
     return { name: { fencing: this.#deps.lease.epoch, counter: this.#commit.openEpoch }, state }
   }
@@ -456,7 +426,7 @@ export class ActiveVm {
     const stopped = machine.stop()
     if (reason instanceof DiskError) await settleWithin(clock, KILL_MS_MAX, stopped)
     else await stopped
-    await giveBack(lease, clock)
+    await releaseLease(lease, clock)
     this.#end.resolve(reason)
   }
 }

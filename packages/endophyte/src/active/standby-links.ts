@@ -1,7 +1,7 @@
 import type { BulkChannel, BulkChannelProvider, Clock, NodeId } from '@mycelium/interface'
 import { errorOf, messageOf } from '@mycelium/interface/errors'
 import type { HeldLease } from '@mycelium/lease'
-import type { RamPrimary } from '@mycelium/ram'
+import type { RamPrimary, RamPrimaryEvents } from '@mycelium/ram'
 import { KEPT_STANDBY_MS_MAX } from '../constants.ts'
 import { CopyProgress } from './copy-progress.ts'
 import { LinksCore, type LinksEffect, type LinksInput } from '../core/active/standby-links.ts'
@@ -14,6 +14,7 @@ import type { OutputCommit } from '../checkpoint/output-commit.ts'
 import { PeerDialer } from './peer-dialer.ts'
 import { sleep } from '../sleep.ts'
 import type { StatusLines } from '../status-lines.ts'
+import { listen } from '../listen.ts'
 
 export interface StandbyLinksDeps {
   readonly lease: HeldLease
@@ -194,32 +195,22 @@ export class StandbyLinks {
 
   #listenTo(primary: RamPrimary): void {
     const { commit, lines, signal, changed, emit } = this.#deps
-    primary.addEventListener(
-      'backup:phase',
-      ({ detail: { id, phase } }) => {
+    listen<RamPrimaryEvents>(primary, signal, {
+      'backup:phase': ({ id, phase }) => {
         emit('backup', { id, phase })
         if (phase === 'in-sync') lines.over(`standby ${id}`)
         this.#step({ type: 'phase', peer: id, phase, hasCheckpoint: this.hasCheckpoint(id) })
         changed()
       },
-      { signal },
-    )
-    primary.addEventListener(
-      'backup:lost',
-      ({ detail: { id, reason } }) => {
+      'backup:lost': ({ id, reason }) => {
         emit('backup', { id, phase: 'lost', reason: reason.message })
         lines.say(`${id} is no longer a standby: ${reason.message}`, `standby ${id}`)
         this.#step({ type: 'lost', peer: id })
         this.#dialer.redial(id)
       },
-      { signal },
-    )
-    primary.addEventListener(
-      'acknowledged',
-      ({ detail: { name, by } }) =>
+      acknowledged: ({ name, by }) =>
         commit.protect({ type: 'acknowledged', epoch: name.counter, by }),
-      { signal },
-    )
+    })
   }
 
   async #attach(channel: BulkChannel): Promise<void> {

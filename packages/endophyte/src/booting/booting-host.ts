@@ -15,11 +15,10 @@ import {
   type VmRecord,
 } from '../core/vm-record.ts'
 import { DiskError, GuestEndedError, NotMovedError, VmLeaseLostError } from '../errors.ts'
-import { giveBack } from '../lease/release-lease.ts'
-import type { GuardedMachines } from '../machine/machine-factory.ts'
+import { releaseLease } from '../lease/release-lease.ts'
+import type { MachineFactory } from '../machine/machine-factory.ts'
 import type { ActiveMemory } from '../host-types.ts'
-import type { Heirs, UnreplicatedMachine } from '../machine/machine.ts'
-import { forwardFrames } from '../checkpoint/forward-frames.ts'
+import type { Heirs, MachineEvents, UnreplicatedMachine } from '../machine/machine.ts'
 import { sleep } from '../sleep.ts'
 import { StatusLines } from '../status-lines.ts'
 import { watchFaults } from '../watch-faults.ts'
@@ -36,6 +35,7 @@ import type {
   BootingHostDeps,
   DiskRequest,
 } from './types.ts'
+import { listen } from '../listen.ts'
 
 /** The delay before a guest that a disk error has halted retries the request. */
 const RETRY_MS = 1_000
@@ -46,7 +46,7 @@ const LATE = 'its lease is late, because no majority of the voters has renewed i
 export class BootingVmHost extends TypedTarget<BootingEvents> implements BootingHost {
   readonly #deps: BootingHostDeps
   readonly #config: BootingConfig
-  readonly #machines: GuardedMachines
+  readonly #machines: MachineFactory
   readonly #earlyBoot: EarlyBoot
   readonly #waiter: TurnWaiter
   readonly #traffic: FirstTraffic
@@ -73,7 +73,7 @@ export class BootingVmHost extends TypedTarget<BootingEvents> implements Booting
   #handingOver: AbortController | undefined
   #recorded: Promise<void> = Promise.resolve()
 
-  constructor(deps: BootingHostDeps, config: BootingConfig, machines: GuardedMachines) {
+  constructor(deps: BootingHostDeps, config: BootingConfig, machines: MachineFactory) {
     super()
     this.#deps = deps
     this.#config = config
@@ -164,7 +164,7 @@ export class BootingVmHost extends TypedTarget<BootingEvents> implements Booting
       this.#machines.pinFiles()
       const turn = await this.#waiter.awaitTurn(signal)
       if (turn === undefined) return new GuestEndedError('the guest has shut down')
-      parts.defer(() => giveBack(turn.lease, this.#deps.clock))
+      parts.defer(() => releaseLease(turn.lease, this.#deps.clock))
       await this.#boot(turn, parts)
     } catch (error) {
       if (!signal.aborted) {
@@ -277,26 +277,23 @@ export class BootingVmHost extends TypedTarget<BootingEvents> implements Booting
   ): void {
     const { port, clock } = this.#deps
     const { signal } = this.#ending
-    const send = (frames: Uint8Array): void => {
-      port?.send(frames)
-      this.#examine('out', frames)
-    }
-    const commit = { send: (frames: Uint8Array) => gate.offer(() => send(frames)) }
-    forwardFrames({
-      machine,
-      port,
-      commit,
-      lines: this.#lines,
-      signal,
-      fenced: () => this.#loseLease(),
+    const send = (frames: Uint8Array): void =>
+      gate.offer(() => {
+        port?.send(frames)
+        this.#examine('out', frames)
+      })
+    listen<MachineEvents>(machine, signal, {
+      frames: ({ frames }) => send(frames),
+      unplugged: ({ reason }) => this.#lines.say(`the guest has no network any more: ${reason}`),
     })
+    port?.addEventListener('fenced', () => this.#loseLease(), { signal })
     const emit = this.emit.bind(this)
     watchFaults({ machine, clock, signal, emit, found: (_, reason) => this.#finish(reason) })
     const print = (lines: readonly string[]): void => {
       this.#lastLines = [...this.#lastLines, ...lines].slice(-LAST_LINES_MAX)
       gate.offer(() => this.emit('output', { lines }))
     }
-    for (const frames of held?.frames ?? []) commit.send(frames)
+    for (const frames of held?.frames ?? []) send(frames)
     if (held?.lines.length) print(held.lines)
     machine.addEventListener('console', ({ detail: { lines } }) => print(lines))
     machine.addEventListener('reset', () => this.emit('reset', {}))

@@ -1,12 +1,12 @@
 import { messageOf } from '@mycelium/interface/errors'
 import { BootOverlap, type OverlapInput } from '../core/booting/boot-overlap.ts'
-import type { GuardedMachines } from '../machine/machine-factory.ts'
+import type { MachineFactory } from '../machine/machine-factory.ts'
 import { EarlyGuest } from './early-guest.ts'
 import { pauseLeadMsOf } from './lease-gate.ts'
 import type { AttachedDisk, BootingEvents, BootingHostDeps } from './types.ts'
 
 export interface EarlyBootDeps extends Pick<BootingHostDeps, 'clock' | 'prepareEarlyBoot'> {
-  readonly machines: GuardedMachines
+  readonly machines: MachineFactory
   readonly tell: (event: BootingEvents['early-boot']) => void
 }
 

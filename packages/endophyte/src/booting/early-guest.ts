@@ -1,5 +1,5 @@
 import { messageOf } from '@mycelium/interface/errors'
-import type { GuardedMachines } from '../machine/machine-factory.ts'
+import type { MachineFactory } from '../machine/machine-factory.ts'
 import type { UnreplicatedMachine } from '../machine/machine.ts'
 import { DiskProxy } from './disk-proxy.ts'
 import { HELD_OUTPUT_MAX } from './lease-gate.ts'
@@ -32,7 +32,7 @@ export class EarlyGuest implements AsyncDisposable {
   #failure: string | undefined
 
   /** @throws the system's error */
-  constructor(machines: GuardedMachines, { sizeBytes, pauseLeadMs, failed }: EarlyGuestInit) {
+  constructor(machines: MachineFactory, { sizeBytes, pauseLeadMs, failed }: EarlyGuestInit) {
     using made = new DisposableStack()
     this.sizeBytes = sizeBytes
     this.proxy = made.use(new DiskProxy(machines.firmware, sizeBytes))

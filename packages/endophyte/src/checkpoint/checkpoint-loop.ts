@@ -1,38 +1,26 @@
 import type { Clock, MonotonicMs, NodeId } from '@mycelium/interface'
 import {
-  type Acknowledgement,
-  type Checkpoint,
   type Compression,
   type EpochName,
-  formatName,
   JOIN_PAGES_MAX,
+  type Pacing,
   type RamPrimary,
   type StandbyBase,
 } from '@mycelium/ram'
 import { PRECOPY_ROUNDS_MAX } from '../constants.ts'
-import { checkpointCostOf } from '../core/checkpoint/delay-meter.ts'
-import { CpuWaits } from '../cpu-waits.ts'
 import type { CapturedLines } from '../core/checkpoint/output-gate.ts'
 import type { DeviceState } from '../core/checkpoint/state-difference.ts'
-import type { DiskEpoch, DiskSource } from '../disk/disk-source.ts'
-import {
-  type CheckpointMeasures,
-  CheckpointTaker,
-  type TakenCheckpoint,
-} from './checkpoint-taker.ts'
+import type { DiskEpoch } from '../disk/disk-follower.ts'
+import type { DiskSource } from '../disk/disk-source.ts'
+import { CheckpointTaker, type TakenCheckpoint } from './checkpoint-taker.ts'
 import { NotInSyncError, NotMovedError } from '../errors.ts'
 import { GuestBudget } from './guest-budget.ts'
 import { GuestPacing } from './guest-pacing.ts'
-import type {
-  EndophyteEvents,
-  EndophyteStats,
-  EpochReport,
-  MemoryLimits,
-  VmConfig,
-} from '../host-types.ts'
+import type { EndophyteEvents, MemoryLimits, VmConfig } from '../host-types.ts'
 import type { Machine } from '../machine/machine.ts'
 import type { OutputCommit } from './output-commit.ts'
 import type { StatusLines } from '../status-lines.ts'
+import { type CheckpointArrival, CheckpointReports } from './checkpoint-reports.ts'
 
 export interface CheckpointLoopDeps {
   readonly machine: Machine
@@ -55,8 +43,6 @@ export interface FinalCheckpoint {
   readonly base?: StandbyBase | undefined
 }
 
-type CheckpointArrival = Pick<Checkpoint, 'name' | 'dirtyPages'> & Pick<Acknowledgement, 'by'>
-
 interface Leaving extends PromiseWithResolvers<FinalCheckpoint> {
   /** The standby that must have the final checkpoint. Undefined if any will do. */
   readonly to: NodeId | undefined
@@ -66,14 +52,12 @@ interface Leaving extends PromiseWithResolvers<FinalCheckpoint> {
 /** An abort reason. Without one, each abort would create an error with a stack trace. */
 const ARRIVED = 'the epoch has arrived'
 
-/** Takes and sends the checkpoints of a running guest, one at a time, and reports them. */
+/** Takes and sends the checkpoints of a running guest, one at a time. */
 export class CheckpointLoop {
   readonly budget: GuestBudget
-  /** The bytes of memory messages that packing has kept off the links. */
-  savedBytes = 0
+  readonly reports: CheckpointReports
   /** True while a checkpoint is on its way to the standbys. */
   isSending = false
-  readonly #cpuWaits = new CpuWaits()
   readonly #deps: CheckpointLoopDeps
   readonly #taker: CheckpointTaker
   readonly #pacing: GuestPacing
@@ -81,9 +65,6 @@ export class CheckpointLoop {
   #captured: CapturedLines | undefined
   #capturedDisk: DiskEpoch | undefined
   #disk: DiskSource | undefined
-  #last: EpochReport | undefined
-  /** The time between the starts of the last two checkpoints. */
-  #epochMs: number | undefined
   #isPausedByOther = false
   #isOff = false
   #isShutDown = false
@@ -101,6 +82,7 @@ export class CheckpointLoop {
       machine.deliver(frames)
     }
     this.budget = new GuestBudget({ clock, deliver, wake: () => this.wake() }, config)
+    this.reports = new CheckpointReports({ clock, emit, budget: this.budget })
     this.#taker = new CheckpointTaker({
       machine,
       clock,
@@ -128,7 +110,6 @@ export class CheckpointLoop {
         emit,
         machine,
         budget: this.budget,
-        throttleables: [machine],
         pause: () => this.#taker.pause(),
         continue: async () => {
           if (!this.#isLast) await this.#taker.continue()
@@ -145,31 +126,8 @@ export class CheckpointLoop {
     this.wake()
   }
 
-  /** Returns the pacing state and the measurements of the last acknowledged checkpoint. */
-  stats(): Pick<
-    EndophyteStats,
-    | 'pacing'
-    | 'delay'
-    | 'epochBytes'
-    | 'epochMs'
-    | 'pauseMs'
-    | 'lagMs'
-    | 'dirtyPages'
-    | 'lastAcknowledged'
-  > {
-    const { delay } = this.budget
-    const present = { pacing: this.#pacing.pacing, ...(delay && { delay }) }
-    if (this.#last === undefined) return { ...present, epochBytes: 0 }
-    const { pauseMs, lagMs, dirtyPages, name, bytes } = this.#last
-    return {
-      ...present,
-      epochBytes: bytes,
-      ...(this.#epochMs !== undefined && { epochMs: this.#epochMs }),
-      pauseMs,
-      lagMs,
-      dirtyPages,
-      lastAcknowledged: name,
-    }
+  get pacing(): Pacing {
+    return this.#pacing.pacing
   }
 
   /** Reports frames from the guest. */
@@ -276,7 +234,7 @@ export class CheckpointLoop {
     try {
       await this.#run(primary)
     } finally {
-      this.#missing()
+      this.#failLeave()
     }
   }
 
@@ -286,14 +244,14 @@ export class CheckpointLoop {
       const isIdle = await this.#untilDue(primary)
       if (signal.aborted) return
       if (this.#isShutDown || this.#isPausedByOther || primary.standbys().length === 0) {
-        this.#missing()
+        this.#failLeave()
         const woken = this.#woken()
         await this.#pacing.arrived(primary)
         await woken
         continue
       }
       await this.#precopy(primary)
-      await this.#epoch(primary, isIdle)
+      await this.#takeAndSend(primary, isIdle)
     }
   }
 
@@ -307,11 +265,11 @@ export class CheckpointLoop {
     }
   }
 
-  async #epoch(primary: RamPrimary, isIdle: boolean): Promise<void> {
+  async #takeAndSend(primary: RamPrimary, isIdle: boolean): Promise<void> {
     const taken = await this.#taker.take(primary, isIdle || this.#pacing.isPaused)
     const lines = this.#captured
     this.#captured = undefined
-    if (taken === undefined) return this.#missing()
+    if (taken === undefined) return this.#failLeave()
     this.#compress(primary, this.#pacing.taken(taken.startedAt, primary))
     const resumed = taken.measures.then(({ startedAt, pauseMs }) => {
       this.#pacing.resumed(startedAt, pauseMs)
@@ -327,7 +285,7 @@ export class CheckpointLoop {
     })
     const watched = resumed.then(() => this.#pacing.watch(primary, arrival.signal))
     const [arrived] = await Promise.all([sent, watched])
-    if (this.#isLast) await this.#leave(arrived)
+    if (this.#isLast) await this.#completeLeave(arrived)
     if (this.#deps.signal.aborted) return
     if (this.#isLast) await this.#taker.continue()
     this.#isLast = false
@@ -341,18 +299,18 @@ export class CheckpointLoop {
     primary.setCompression(this.#disk?.compress(isWanted) ? 'none' : compression)
   }
 
-  /** Completes a {@link leave}, and waits until the guest has moved or must resume here. */
-  async #leave(arrived: CheckpointArrival | undefined): Promise<void> {
+  /** Resolves a {@link leave}, and waits until the guest has moved or must resume here. */
+  async #completeLeave(arrived: CheckpointArrival | undefined): Promise<void> {
     const { to, resolve } = this.#leaving ?? {}
     const { state } = this.#taker
     const isHeld = to === undefined ? arrived !== undefined : arrived?.by.includes(to)
-    if (!arrived || !isHeld || !state) return this.#missing()
+    if (!arrived || !isHeld || !state) return this.#failLeave()
     resolve?.({ name: arrived.name, state })
     while (this.#leaving !== undefined && !this.#deps.signal.aborted) await this.#woken()
   }
 
   /** Fails a pending {@link leave}, because no standby will get the final checkpoint. */
-  #missing(): void {
+  #failLeave(): void {
     this.stay(new NotInSyncError('no standby has the last checkpoint: it stays'))
   }
 
@@ -368,46 +326,14 @@ export class CheckpointLoop {
     if (lines) this.#deps.commit.sealed(lines, checkpoint.name.counter)
     const sentAt = this.#deps.clock.now()
     this.#disk?.sendAhead()
-    return await this.#report(checkpoint, { ...(await measures), sentAt }, primary)
-  }
-
-  async #report(
-    { name, dirtyPages, acknowledged }: Checkpoint,
-    { sentAt, ...measured }: CheckpointMeasures & { readonly sentAt: MonotonicMs },
-    primary: RamPrimary,
-  ): Promise<CheckpointArrival | undefined> {
-    let acknowledgement: Acknowledgement
-    try {
-      acknowledgement = await acknowledged
-    } catch {
-      return undefined // replication was stopped
-    }
-    const { by, mismatchPages } = acknowledgement
-    const resumedAt = measured.startedAt + measured.pauseMs
-    const lagMs = this.#deps.clock.now() - resumedAt
-    const own = {
-      lagMs,
-      busyMs: Math.max(0, sentAt - resumedAt) + this.#cpuWaits.within(lagMs - (sentAt - resumedAt)),
-      bytes: primary.stats().lastEpochBytes,
-    }
-    const costs = this.#disk?.arrived(lagMs) ?? []
-    for (const { savedBytes } of costs) this.savedBytes += savedBytes
-    if (by.length === 0) return undefined // a standby is still syncing, or the last was lost
-    const cost = checkpointCostOf(own, costs)
-    this.budget.arrived(cost)
-    const report: EpochReport = {
-      ...measured,
-      name: formatName(name),
-      dirtyPages,
-      bytes: Math.max(0, own.bytes - (costs[0]?.savedBytes ?? 0)),
-      lagMs,
-      acknowledgedBy: by,
-      ...(mismatchPages !== undefined && { mismatchPages }),
-    }
-    if (this.#last) this.#epochMs = report.startedAt - this.#last.startedAt
-    this.#last = report
-    this.#deps.emit('epoch', report)
-    return { name, dirtyPages, by }
+    const measured = await measures
+    const acknowledgement = await checkpoint.acknowledged.catch(() => {})
+    if (!acknowledgement) return undefined // replication was stopped
+    const { name, dirtyPages } = checkpoint
+    const arrival = { ...acknowledgement, name, dirtyPages }
+    this.reports.arrived({ ...arrival, measured, sentAt }, primary, this.#disk)
+    // Nobody has it if a standby is still syncing, or the last one was lost.
+    return arrival.by.length > 0 ? arrival : undefined
   }
 
   /**

@@ -4,7 +4,8 @@ import { encodeFullState, encodeStateChanges } from '../core/checkpoint/state-at
 import type { DeviceState } from '../core/checkpoint/state-difference.ts'
 import { QemuPausedError } from '../errors.ts'
 import type { EpochReport } from '../host-types.ts'
-import type { Machine, StoppedState } from '../machine/machine.ts'
+import type { Machine } from '../machine/machine.ts'
+import type { SavedState } from '../qemu/qemu-types.ts'
 import { comparesContent } from './tracker-tiers.ts'
 
 /** The number of pages that can be copied while QEMU saves its device state. */
@@ -63,7 +64,7 @@ export class CheckpointTaker {
   /** How often the guest was resumed externally. */
   #resumptions = 0
   /** The result of {@link pause}, for as long as the guest has not run since. */
-  #paused: StoppedState | undefined
+  #paused: SavedState | undefined
   /** Whether each checkpoint includes page hashes. */
   isHashing = false
 

@@ -1,14 +1,14 @@
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 import {
-  type StandbyStatus,
   type Compression,
   createPacer,
   LATENCY_PROFILES,
   type Pacer,
   type PacerInit,
-  PAGE_BYTES,
   type Pacing,
+  PAGE_BYTES,
   type RamPrimary,
+  type StandbyStatus,
 } from '@mycelium/ram'
 import {
   BUSY_MS_MAX,
@@ -23,7 +23,7 @@ import { IdleBackoff } from '../core/checkpoint/idle-backoff.ts'
 import { TransferDetector } from '../core/checkpoint/transfer-detector.ts'
 import type { GuestBudget } from './guest-budget.ts'
 import type { EndophyteEvents, MemoryLimits, VmConfig } from '../host-types.ts'
-import type { Machine, Throttleable } from '../machine/machine.ts'
+import type { Machine } from '../machine/machine.ts'
 import type { OutputCommit } from './output-commit.ts'
 import { sleep } from '../sleep.ts'
 import type { StatusLines } from '../status-lines.ts'
@@ -46,9 +46,7 @@ export interface GuestPacingDeps {
   readonly commit: OutputCommit
   readonly lines: StatusLines
   readonly budget: GuestBudget
-  readonly machine: Pick<Machine, 'isComputing'>
-  /** The parts of the guest to throttle, all with the same intensity. */
-  readonly throttleables: readonly Throttleable[]
+  readonly machine: Pick<Machine, 'isComputing' | 'throttle'>
   /** Pauses the guest. Returns false if it was already paused externally. */
   pause(): Promise<boolean>
   /** Resumes the guest. */
@@ -304,7 +302,7 @@ export class GuestPacing {
 
   /** @param isInFlight - false between checkpoints, when the budget needs a capture, not a pause */
   async #follow(primary: RamPrimary, isInFlight: boolean): Promise<void> {
-    const { clock, throttleables, commit, budget } = this.#deps
+    const { clock, machine, commit, budget } = this.#deps
     // The initial sync of a standby does not throttle the guest.
     const isAhead = this.#awaited(primary).length > 0
     budget.profile = isAhead ? this.pacing.profile : undefined
@@ -315,9 +313,7 @@ export class GuestPacing {
     const intensity = Math.max(needed, this.#convergence?.intensityAt(clock.now()) ?? 0)
     this.#peak = Math.max(this.#peak, intensity)
     this.#intensity = Math.max(intensity, budget.intensity)
-    this.#canThrottle = throttleables
-      .map((throttleable) => throttleable.throttle(this.#intensity))
-      .every((works) => works)
+    this.#canThrottle = machine.throttle(this.#intensity)
     commit.isBestEffort = state === 'best-effort'
     this.#report()
     const mustPause = this.#mustPause()

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path'
 import { readPrivateFile, syncFolder } from '@mycelium/disk'
 import type { FencingEpoch, UnixMs } from '@mycelium/interface'
 import { decodeDiskState, type DiskState, mayBeAhead } from '../core/disk/disk-state.ts'
-import type { DiskInit } from '../core/qemu/qemu-command.ts'
+import type { DiskInit } from '../core/disk/disk-init.ts'
 import { ALL_EPOCHS } from '../core/disk/resync.ts'
 import { DiskError } from '../errors.ts'
 

@@ -11,7 +11,7 @@ import {
 import { type ByteAccess, createByteAccess, type SnapshotVolume } from '@mycelium/volume'
 import { type DiskState, encodeDiskState } from '../core/disk/disk-state.ts'
 import type { DiskWrite, SnapshotMark } from '../core/disk/disk-write.ts'
-import type { DiskInit } from '../core/qemu/qemu-command.ts'
+import type { DiskInit } from '../core/disk/disk-init.ts'
 import {
   ALL_EPOCHS,
   type Lineage,

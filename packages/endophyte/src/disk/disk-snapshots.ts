@@ -2,7 +2,7 @@
 import type { BlockVolume, FencingEpoch, NodeId } from '@mycelium/interface'
 import type { SnapshotVolume } from '@mycelium/volume'
 import { holdsAll, type LastLease } from '../core/disk/disk-state.ts'
-import type { DiskInit } from '../core/qemu/qemu-command.ts'
+import type { DiskInit } from '../core/disk/disk-init.ts'
 import { readDiskState } from './disk-files.ts'
 import { DiskFolder } from './disk-folder.ts'
 import { openBlank } from './replace-disk.ts'

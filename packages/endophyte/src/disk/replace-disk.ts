@@ -2,7 +2,7 @@
 import { rm } from 'node:fs/promises'
 import { removeFile } from '@mycelium/disk'
 import { VolumeLockedError } from '@mycelium/volume'
-import type { DiskInit } from '../core/qemu/qemu-command.ts'
+import type { DiskInit } from '../core/disk/disk-init.ts'
 import { diskPathsIn, statIfThere } from './disk-files.ts'
 import { DiskFolder } from './disk-folder.ts'
 

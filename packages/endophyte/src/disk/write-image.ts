@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises'
 import { readSparse } from '@mycelium/images'
 import type { AbortOptions, BlockVolume } from '@mycelium/interface'
 import { UEFI_AREA_BYTES } from '../core/qemu/firmware.ts'
-import type { DiskContent } from '../core/qemu/qemu-command.ts'
+import type { DiskContent } from '../core/disk/disk-init.ts'
 import { DiskError } from '../errors.ts'
 
 /** The size of one copy step. A run of zeroes this long takes no space in a volume. */

@@ -2,7 +2,6 @@
 import type { Clock } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import type { HeldLease } from '@mycelium/lease'
-import { awaitChange } from './await-change.ts'
 import { decodeLease, type LeaseOperation, type LeaseResult } from '../core/lease/lease-request.ts'
 import type { HeldLeases } from '../host-types.ts'
 import { sleep } from '../sleep.ts'
@@ -38,11 +37,8 @@ async function perform(
   switch (operation.type) {
     case 'read':
       return { type: 'read', view: decodeLease(await leases.read(name, { signal })) }
-    case 'await-change': {
-      const { version, withinMs } = operation
-      const hasChanged = await awaitChange(deps, { name, version }, { withinMs, signal })
-      return { type: 'watched', hasChanged }
-    }
+    case 'await-change':
+      return { type: 'watched', hasChanged: await awaitChange(deps, operation, signal) }
     case 'acquire': {
       const { claim } = operation
       return { type: 'granted', claim, lease: await leases.acquire(name, claim.init, { signal }) }
@@ -51,6 +47,29 @@ async function perform(
       await sleep(clock, operation.ms, signal)
       return { type: 'delayed' }
   }
+}
+
+/** Waits for the lease to change after `version`. Returns false if it does not, or on an abort. */
+async function awaitChange(
+  { leases, clock, name }: LeaseOperationsDeps,
+  { version, withinMs }: Extract<LeaseOperation, { type: 'await-change' }>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const waiting = new AbortController()
+  const either = AbortSignal.any([signal, waiting.signal])
+  const cancel = clock.schedule(clock.now() + withinMs, () => waiting.abort())
+  try {
+    for await (const view of leases.watch(name, { signal: either })) {
+      if (view.version > version) return true
+      if (view.holder === undefined) return false // without a holder it cannot change
+    }
+    return true // the lease client was stopped, which the next read reports
+  } catch (error) {
+    if (!either.aborted) throw error
+  } finally {
+    cancel()
+  }
+  return false
 }
 
 /** Runs one operation at a time. A cancelled one must end before the next begins. */

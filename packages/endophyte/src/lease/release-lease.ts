@@ -7,13 +7,13 @@ import { RELEASE_MS_MAX } from '../constants.ts'
  * it to expire. Never rejects: if the release fails or exceeds {@link RELEASE_MS_MAX}, the lease
  * expires.
  */
-export async function giveBack(lease: FencingLease, clock: Clock): Promise<void> {
+export async function releaseLease(lease: FencingLease, clock: Clock): Promise<void> {
   const limit = { clock, ms: RELEASE_MS_MAX }
   await withTimeout(limit, (signal) => lease.release({ signal })).catch(() => {})
 }
 
-/** Transfers `lease` to the holder `to`. Like {@link giveBack}, it is bounded and never rejects. */
-export async function handOver(lease: FencingLease, to: NodeId, clock: Clock): Promise<void> {
+/** Transfers `lease` to the holder `to`. Like {@link releaseLease}, it is bounded and never rejects. */
+export async function transferLease(lease: FencingLease, to: NodeId, clock: Clock): Promise<void> {
   const limit = { clock, ms: RELEASE_MS_MAX }
   await withTimeout(limit, (signal) => lease.transfer(to, { signal })).catch(() => {})
 }

@@ -1,110 +1,31 @@
 /** Implements `Machine` with a QEMU that runs under the guard. */
-import { Duplex } from 'node:stream'
 import { TypedTarget } from '@mycelium/interface/events'
 import type { HeldLease } from '@mycelium/lease'
 import { createRegion, type Region } from '@mycelium/ram'
 import { cardLibrary } from './card-library.ts'
-import { cpuModelOf } from '../core/qemu/qemu-probe.ts'
 import { deviceMemorySizes, SEPARATE_BLOCKS } from '../core/qemu/firmware.ts'
 import { flushesInPause } from '../core/disk/guest-flushes.ts'
 import { withoutBlocks } from '../core/qemu/head-pages.ts'
-import { guardDeadline } from '../core/lease/lease-request.ts'
 import { joinStream } from '../core/qemu/migration-stream.ts'
-import {
-  type BootDevices,
-  type DiskInit,
-  type GuestHardware,
-  hasBalloon,
-  hasOffloads,
-  type LocalDisk,
-  type MemoryDisk,
-  type NetworkCardInit,
-  type QemuAccelerator,
-  type QemuRole,
-} from '../core/qemu/qemu-command.ts'
+import { hasBalloon, hasOffloads, type QemuRole } from '../core/qemu/qemu-machine.ts'
 import { DeviceMemory } from './device-memory.ts'
 import { GuestDisk } from '../disk/guest-disk.ts'
-import {
-  createDeadlineRegion,
-  type GuardedExit,
-  type GuardedProcess,
-  spawnGuarded,
-} from './guard.ts'
 import { withFlashFilter } from '../disk/flash-filter.ts'
 import { HoleLog } from './hole-log.ts'
-import type { Heirs, UnreplicatedMachine, Machine, MachineEvents, StoppedState } from './machine.ts'
-import { Preload } from './shim.ts'
+import type { Heirs, Machine, MachineEvents, UnreplicatedMachine } from './machine.ts'
+import type { QemuEvents, SavedState } from '../qemu/qemu-types.ts'
+import { Shim } from './shim.ts'
 import { MachineTpm } from './machine-tpm.ts'
 import { QemuBalloon } from '../qemu/balloon.ts'
 import { HangCheck } from '../qemu/hang-check.ts'
-import type { QemuProbe } from '../qemu/probe.ts'
-import { createQemu } from '../qemu/qemu.ts'
-import type { Qemu } from '../qemu/qemu-types.ts'
-import type { QemuExit, QemuProcess, QemuSpawner } from '../qemu/spawner.ts'
+import { Qemu } from '../qemu/qemu.ts'
+import type { QemuProcess, QemuSpawner } from '../qemu/spawner.ts'
 import { qemuUser } from '../qemu/user.ts'
 import { sweepVcpuQuotas, VcpuQuota } from './vcpu-quota.ts'
 import { VcpuWatch } from './vcpu-watch.ts'
-
-/** The kernel and initrd of a guest. Both must be readable by all users. */
-export interface GuestFiles {
-  readonly kernelPath: string
-  readonly initrdPath: string
-}
-
-/** The description of a guest's machine. Except for paths, it is the same on all hosts of a VM. */
-export interface GuardedMachineInit extends BootDevices {
-  readonly qemu: QemuProbe
-  /**
-   * The virtual hardware.
-   * @default the newest that `qemu` has, which differs between versions
-   */
-  readonly hardware?: GuestHardware
-  readonly accelerator: QemuAccelerator
-  readonly guest: GuestFiles
-  /** The guest kernel's command line. */
-  readonly kernelArguments: string
-  /** The size of the RAM: a multiple of 1 MiB, and at least 64 MiB. */
-  readonly memoryBytes: number
-  /** The lease server's socket, through which the guard releases the lease. */
-  readonly leaseSocket?: string
-  /** @default 1 */
-  readonly vcpus?: number
-  /** @default none */
-  readonly networkCard?: NetworkCardInit
-  /** @default none */
-  readonly disk?: DiskInit
-  /**
-   * Gives a machine with `uefi` a TPM 2.0, for which the host needs swtpm. These 32 bytes encrypt
-   * its state in the first MiB of the disk.
-   * @default no TPM
-   */
-  readonly tpmKey?: Uint8Array | undefined
-  /**
-   * Further disks that follow `disk`, in order.
-   * @default []
-   */
-  readonly localDisks?: readonly (LocalDisk | MemoryDisk)[]
-  /** Further arguments of QEMU, in order. @default [] */
-  readonly deviceArguments?: readonly string[]
-  /**
-   * Whether the guest's free pages return to the host, if its hardware has `deviceVersion: 2`.
-   * @default true
-   */
-  readonly reportsFreePages?: boolean
-  /**
-   * Whether the balloon of an unreplicated machine is to limit its RAM. That RAM then has no huge
-   * pages, with which Linux would fill the balloon's holes again, and its use can be measured.
-   * @default false
-   */
-  readonly hasCeiling?: boolean
-}
-
-/** An export of an NBD server. */
-export interface ExportedDisk {
-  /** A descriptor that refers to the server's socket. */
-  readonly socketFd: number
-  readonly exportName: string
-}
+import { describeMachine, type ExportedDisk, type GuardedMachineInit } from './machine-init.ts'
+import { QemuGuard } from './qemu-guard.ts'
+import { listen } from '../listen.ts'
 
 /**
  * Creates a machine whose QEMU runs under a guard.
@@ -131,7 +52,8 @@ export function createUnreplicatedMachine(
   return new GuardedMachine({ ...init, exported: disk, pauseLeadMs }, 'run')
 }
 
-type MachineInit = GuardedMachineInit & {
+interface MachineInit extends GuardedMachineInit {
+  /** The disk, if another process serves it. */
   readonly exported?: ExportedDisk
   readonly pauseLeadMs?: number
 }
@@ -143,89 +65,62 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
   readonly disk: GuestDisk | undefined
   readonly deviceMemory: DeviceMemory | undefined
   readonly balloon: QemuBalloon | undefined
-  /** The memory, shared with the guard, that holds QEMU's deadline. */
-  readonly #page: Region
+  readonly #init: MachineInit
+  /** True if writes to its memory are tracked, so that it can be replicated. */
+  readonly #isTracked: boolean
+  readonly #guard: QemuGuard
   readonly #qemu: Qemu
   readonly #hangCheck: HangCheck
-  /** True if another process serves the disk. It is then unknown whether QEMU waits for it. */
-  readonly #isDiskExported: boolean
-  readonly #releasePath: string | undefined
-  readonly #pauseLeadMs: number
-  readonly #flushesInPause: number
   readonly #cardLibrary: typeof cardLibrary | undefined
   readonly #holeLog: HoleLog | undefined
   readonly #tpm: MachineTpm | undefined
-  #preload: Preload | undefined
-  #guarded: GuardedProcess | undefined
-  readonly #unbinding = new AbortController()
-  #isStopped = false
+  #shim: Shim | undefined
+  /** Set by the first `stop`. */
+  #closing: Promise<void> | undefined
   /** The CPU quota. It is created on first use, which most guests never reach. */
   #quota: VcpuQuota | undefined
   #isQuotaRefused = false
   #watch: VcpuWatch | undefined
 
-  constructor(
-    { exported, pauseLeadMs = 0, ...init }: MachineInit,
-    role: QemuRole,
-    region?: Region,
-  ) {
+  constructor(init: MachineInit, role: QemuRole, region?: Region) {
     super()
-    const { qemu, accelerator, guest, memoryBytes, kernelArguments, leaseSocket } = init
+    const { qemu, accelerator, guest, memoryBytes, firmware, tpmKey, exported } = init
+    const machine = describeMachine(init, exported)
+    this.#init = init
+    this.#isTracked = role !== 'try' && !exported
     this.accelerator = accelerator
-    const hardware = init.hardware ?? newestHardware(qemu, accelerator)
-    this.machineType = hardware.machineType
-    this.#releasePath = leaseSocket
-    this.#pauseLeadMs = pauseLeadMs
-    if (hasOffloads({ ...init, ...hardware })) this.#cardLibrary = cardLibrary
+    this.machineType = machine.machineType
+    if (hasOffloads(machine)) this.#cardLibrary = cardLibrary
     this.region = region ?? createRegion({ bytes: memoryBytes, name: 'mycelium-guest' })
-    this.#page = createDeadlineRegion()
+    this.#guard = new QemuGuard()
     const disk = role !== 'try' && init.disk ? new GuestDisk(init.disk) : undefined
     this.disk = disk
     const user = qemuUser(accelerator)
-    const isTracked = role !== 'try' && !exported
-    const isMemoryPrivate = exported !== undefined && init.hasCeiling !== true
-    const { firmware, hasSecureBoot, diskBus, reportsFreePages, tpmKey } = init
     if (tpmKey) this.#tpm = new MachineTpm({ key: tpmKey, role, disk, exported })
-    this.#flushesInPause = flushesInPause(firmware)
-    if (firmware && isTracked) this.deviceMemory = new DeviceMemory(deviceMemorySizes(firmware))
-    if (hasBalloon(hardware) && isTracked) this.#holeLog = new HoleLog(memoryBytes)
-    this.#qemu = createQemu(
+    if (firmware && this.#isTracked)
+      this.deviceMemory = new DeviceMemory(deviceMemorySizes(firmware))
+    if (hasBalloon(machine) && this.#isTracked) this.#holeLog = new HoleLog(memoryBytes)
+    this.#qemu = new Qemu(
       {
-        spawner: this.#createSpawner(() => (isTracked ? Preload.open(qemu.version) : undefined)),
-        pauseSocket: () => this.#preload?.pauseSocket,
+        spawner: { spawn: (...given) => this.#spawn(...given) },
+        pauseSocket: () => this.#shim?.pauseSocket,
       },
       {
         binary: qemu.binary,
+        machine,
         role,
         memoryFd: this.region.fd,
         kernelPath: guest.kernelPath,
         initrdPath: guest.initrdPath,
         ...(user && { user }),
-        ...(disk && {
-          serveDisk: (socket) => disk.serve(withFlashFilter(socket, firmware)),
-        }),
+        ...(disk && { serveDisk: (socket) => disk.serve(withFlashFilter(socket, firmware)) }),
         ...(exported && { diskSocketFd: exported.socketFd }),
-        machine: {
-          ...hardware,
-          accelerator,
-          memoryBytes,
-          vcpus: init.vcpus ?? 1,
-          ...{ kernelArguments, firmware, hasSecureBoot, diskBus, reportsFreePages },
-          hasTpm: tpmKey !== undefined,
-          qemuMajor: qemu.version.major,
-          ...(init.networkCard && { networkCard: init.networkCard }),
-          hasDisk: init.disk !== undefined,
-          ...(exported && { diskExport: exported.exportName, isMemoryPrivate }),
-          localDisks: init.localDisks ?? [],
-          deviceArguments: init.deviceArguments ?? [],
-        },
       },
     )
-    if (hasBalloon(hardware) && role !== 'try' && !isMemoryPrivate)
+    if (hasBalloon(machine) && role !== 'try' && !machine.isMemoryPrivate)
       this.balloon = new QemuBalloon(this.#qemu, this.region)
-    this.#hangCheck = new HangCheck(this.#qemu, () => this.#guarded?.isPaused === true)
-    this.#isDiskExported = exported !== undefined
-    this.#forward()
+    this.#hangCheck = new HangCheck(this.#qemu, () => this.#guard.guarded?.isPaused === true)
+    this.#forwardEvents()
   }
 
   get pid(): number {
@@ -235,7 +130,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
   get writer(): Machine['writer'] {
     const holes = this.#holeLog && { holeLogFd: this.#holeLog.fd }
     const usesKvm = this.accelerator === 'kvm'
-    return { pid: this.pid, usesKvm, ...this.#preload?.sockets, ...holes }
+    return { pid: this.pid, usesKvm, ...this.#shim?.sockets, ...holes }
   }
 
   get vcpuThreads(): readonly number[] {
@@ -248,7 +143,7 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
     await (this.#tpm ? this.#tpm.startWith(this.#qemu) : this.#qemu.start())
     this.deviceMemory?.checkMapped()
     this.#holeLog?.checkLoaded()
-    if (!this.#isStopped) this.#watch = new VcpuWatch(this.pid, this.vcpuThreads)
+    if (!this.#closing) this.#watch = new VcpuWatch(this.pid, this.vcpuThreads)
   }
 
   throttle(intensity: number): boolean {
@@ -267,39 +162,17 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
   }
 
   bind(lease: HeldLease): void {
-    const { signal } = this.#unbinding
-    const extend = (): void => {
-      const deadline = guardDeadline(lease)
-      if (deadline === undefined) return
-      this.#deadline = deadline
-      this.#guarded?.setDeadline(deadline)
-    }
-    lease.addEventListener('renewed', extend, { signal })
-    extend()
-    this.#release = lease.releaseMessage()
-    this.#writeWill()
+    this.#guard.bind(lease)
   }
 
   setHeirs(heirs: Heirs): void {
-    this.#heirs = heirs
-    this.#writeWill()
+    this.#guard.setHeirs(heirs)
   }
 
-  #deadline: number | undefined
-  #release: Uint8Array | undefined
-  #heirs: Heirs | undefined
-
-  #writeWill(): void {
-    const { places = [], seal } = this.#heirs ?? {}
-    const will = this.#release && seal?.(this.#release)
-    this.#guarded?.setWill(will, places)
-    this.#guarded?.setReleaseMessage(this.#release)
-  }
-
-  stopAndSaveState(): StoppedState {
+  stopAndSaveState(): SavedState {
     this.#quota?.lift()
     const saved = this.#qemu.stopAndSaveState()
-    this.disk?.stopping(saved.state, this.#flushesInPause)
+    this.disk?.stopping(saved.state, flushesInPause(this.#init.firmware))
     return saved
   }
 
@@ -326,7 +199,9 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
   }
 
   async isHung(): Promise<boolean> {
-    return await this.#hangCheck.isHung(this.#isDiskExported || this.disk?.isBusy === true)
+    // It is unknown whether QEMU waits for a disk that another process serves.
+    const isExported = this.#init.exported !== undefined
+    return await this.#hangCheck.isHung(isExported || this.disk?.isBusy === true)
   }
 
   readonly openScreen: Qemu['openScreen'] = (whenCommitted) => this.#qemu.openScreen(whenCommitted)
@@ -364,29 +239,24 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
   }
 
   async stop(): Promise<void> {
-    if (this.#isStopped) return await this.#closed
-    this.#isStopped = true
-    this.#closed = this.#close()
-    await this.#closed
+    await (this.#closing ??= this.#close())
   }
 
-  #closed: Promise<void> = Promise.resolve()
-
   async #close(): Promise<void> {
-    this.#unbinding.abort()
+    this.#guard.unbind()
     await this.#qemu.stop()
-    await this.#guarded?.exited
+    await this.#guard.guarded?.exited
     await this.#tpm?.stop()
     this.#watch?.[Symbol.dispose]()
     this.#quota?.close()
     this.#quota = undefined
-    this.#preload?.close()
+    this.#shim?.close()
   }
 
   async leaveRegion(): Promise<Region> {
     await this.stop()
     await this.disk?.close()
-    this.#page.close()
+    this.#guard[Symbol.dispose]()
     this.deviceMemory?.[Symbol.dispose]()
     this.#holeLog?.[Symbol.dispose]()
     return this.region
@@ -397,81 +267,40 @@ class GuardedMachine extends TypedTarget<MachineEvents> implements UnreplicatedM
     region.close()
   }
 
-  #forward(): void {
-    this.#qemu.addEventListener('console', ({ detail }) => {
-      this.emit('console', { lines: [detail.line] })
-    })
-    this.#qemu.addEventListener('frames', ({ detail }) => {
-      this.emit('frames', detail)
-    })
-    this.#qemu.addEventListener('unplugged', ({ detail }) => {
-      this.emit('unplugged', { reason: detail.error.message })
-    })
-    for (const name of ['paused', 'resumed', 'reset'] as const) {
-      this.#qemu.addEventListener(name, () => {
-        this.emit(name, {})
-      })
-    }
-    this.#qemu.addEventListener('shutdown', ({ detail }) => {
-      this.emit('shutdown', { cause: detail.reason })
-    })
-    this.#qemu.addEventListener('exited', ({ detail }) => {
-      const reason = this.#tpm?.failure ?? detail.signal ?? `exit code ${detail.code ?? 'unknown'}`
-      this.emit('exited', { reason })
+  #forwardEvents(): void {
+    listen<QemuEvents>(this.#qemu, undefined, {
+      console: ({ line }) => this.emit('console', { lines: [line] }),
+      frames: (detail) => this.emit('frames', detail),
+      unplugged: ({ error }) => this.emit('unplugged', { reason: error.message }),
+      paused: () => this.emit('paused', {}),
+      resumed: () => this.emit('resumed', {}),
+      reset: () => this.emit('reset', {}),
+      shutdown: ({ reason }) => this.emit('shutdown', { cause: reason }),
+      exited: ({ signal, code = 'unknown' }) =>
+        this.emit('exited', { reason: this.#tpm?.failure ?? signal ?? `exit code ${code}` }),
     })
   }
 
-  /** Spawns QEMU as a child of the guard, which kills it when this process dies. */
-  #createSpawner(openPreload: () => Preload | undefined): QemuSpawner {
-    return {
-      spawn: async (command, args, descriptors, { user } = {}): Promise<QemuProcess> => {
-        const { fd, buffer } = this.#page
-        const preload = openPreload()
-        this.#preload = preload
-        const own = descriptors.map((one) => (one === 'socket' ? 'pipe' : one))
-        const inherited = [...own, ...(this.#tpm ? [this.#tpm.control] : [])]
-        const env = { ...process.env }
-        // The last library passes no call on to another.
-        for (const library of [preload, this.#cardLibrary, this.#holeLog, this.deviceMemory]) {
-          Object.assign(env, library?.environment(inherited.length, env))
-          inherited.push(...(library?.descriptors ?? []))
-        }
-        const guarded = await spawnGuarded({
-          command,
-          args,
-          page: { fd, buffer: buffer.buffer as ArrayBuffer },
-          cwd: '/',
-          stdio: inherited,
-          env,
-          pauseLeadMs: this.#pauseLeadMs,
-          ...(user && { user }),
-          ...(this.#releasePath !== undefined && { releasePath: this.#releasePath }),
-        })
-        preload?.handedOn()
-        this.#guarded = guarded
-        if (this.#deadline !== undefined) guarded.setDeadline(this.#deadline)
-        this.#writeWill()
-        const { stdio } = guarded.guard
-        return {
-          pid: guarded.pid,
-          sockets: stdio.map((stream) => (stream instanceof Duplex ? stream : undefined)),
-          exited: guarded.exited.then(toQemuExit),
-          kill: () => {
-            guarded.kill()
-          },
-        }
-      },
+  /** Spawns QEMU with the libraries that it preloads, and the descriptors that those need. */
+  async #spawn(
+    ...[command, args, descriptors, { user } = {}]: Parameters<QemuSpawner['spawn']>
+  ): Promise<QemuProcess> {
+    const { qemu, leaseSocket, pauseLeadMs = 0 } = this.#init
+    this.#shim = this.#isTracked ? Shim.open(qemu.version) : undefined
+    const own = descriptors.map((one) => (one === 'socket' ? 'pipe' : one))
+    const stdio = [...own, ...(this.#tpm ? [this.#tpm.control] : [])]
+    const env = { ...process.env }
+    // The last library passes no call on to another.
+    for (const library of [this.#shim, this.#cardLibrary, this.#holeLog, this.deviceMemory]) {
+      Object.assign(env, library?.environment(stdio.length, env))
+      stdio.push(...(library?.descriptors ?? []))
     }
+    const spawned = await this.#guard.spawn({
+      ...{ command, args, cwd: '/', stdio, env, pauseLeadMs },
+      ...(user && { user }),
+      ...(leaseSocket !== undefined && { releasePath: leaseSocket }),
+    })
+    this.#shim?.handedOn()
+    return spawned
   }
-}
-
-function newestHardware(
-  { architecture, machineType }: QemuProbe,
-  accelerator: QemuAccelerator,
-): GuestHardware {
-  return { architecture, machineType, cpuModel: cpuModelOf(architecture, accelerator) }
-}
-
-function toQemuExit({ code, signal }: GuardedExit): QemuExit {
-  return { ...(code !== null && { code }), ...(signal !== null && { signal }) }
 }

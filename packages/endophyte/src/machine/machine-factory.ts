@@ -1,12 +1,8 @@
 import type { Region } from '@mycelium/ram'
-import type { QemuRole } from '../core/qemu/qemu-command.ts'
+import type { QemuRole } from '../core/qemu/qemu-machine.ts'
 import { pinnedGuard } from './guard.ts'
-import {
-  createGuardedMachine,
-  createUnreplicatedMachine,
-  type ExportedDisk,
-  type GuardedMachineInit,
-} from './guarded-machine.ts'
+import { createGuardedMachine, createUnreplicatedMachine } from './guarded-machine.ts'
+import type { ExportedDisk, GuardedMachineInit } from './machine-init.ts'
 import type { Machine, UnreplicatedMachine } from './machine.ts'
 import { PinnedFile } from '../pinned-file.ts'
 import { pinnedShim } from './shim.ts'
@@ -15,7 +11,7 @@ import { pinnedShim } from './shim.ts'
  * Creates the successive machines of one VM on this host. It keeps the guest's files open until it
  * is disposed, so that all machines get the same files.
  */
-export class GuardedMachines implements Disposable {
+export class MachineFactory implements Disposable {
   readonly #init: GuardedMachineInit
   readonly #files = new Map<string, PinnedFile>()
 

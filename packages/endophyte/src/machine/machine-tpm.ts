@@ -1,9 +1,9 @@
 import type { Duplex } from 'node:stream'
-import type { QemuRole } from '../core/qemu/qemu-command.ts'
+import type { QemuRole } from '../core/qemu/qemu-machine.ts'
 import type { GuestDisk } from '../disk/guest-disk.ts'
 import { type TpmDisk, TpmStore } from './tpm-store.ts'
 import { QemuStartError } from '../errors.ts'
-import type { Qemu } from '../qemu/qemu-types.ts'
+import type { Qemu } from '../qemu/qemu.ts'
 import { Swtpm } from './swtpm.ts'
 
 const KEY_BYTES = 32

@@ -9,7 +9,8 @@ import type { DeviceMemory } from './device-memory.ts'
 import type { GuestDisk } from '../disk/guest-disk.ts'
 import type { SocketPlace } from './guard.ts'
 import type { Balloon } from '../qemu/balloon.ts'
-import type { Qemu } from '../qemu/qemu-types.ts'
+import type { Qemu } from '../qemu/qemu.ts'
+import type { SavedState } from '../qemu/qemu-types.ts'
 
 export interface MachineEvents {
   /** Lines of the guest's serial console, without line endings. */
@@ -29,25 +30,8 @@ export interface MachineEvents {
   exited: { readonly reason: string }
 }
 
-export interface StoppedState {
-  /** Resolves when the guest is paused. */
-  readonly stopped: Promise<void>
-  /** Resolves with the device state, after all frames sent before the pause have been emitted. */
-  readonly state: Promise<Uint8Array>
-}
-
-/** A part of a guest that can be throttled. Currently only the vCPUs are. */
-export interface Throttleable {
-  /**
-   * Sets the throttling until the next call.
-   * @param intensity - the share of time to stay idle, from 0 (no throttling) to 1
-   * @returns false if throttling is not possible on this host
-   */
-  throttle(intensity: number): boolean
-}
-
 /** One QEMU. Throttling affects only its vCPUs, and is lifted to pause them. */
-export interface Machine extends EventSource<MachineEvents>, Throttleable, AsyncDisposable {
+export interface Machine extends EventSource<MachineEvents>, AsyncDisposable {
   /** Guest RAM. */
   readonly region: Region
   /** QEMU's process. */
@@ -82,8 +66,14 @@ export interface Machine extends EventSource<MachineEvents>, Throttleable, Async
    * lengthens the pause. Rejects with `ERR_ENDOPHYTE_PAUSED` if it was paused externally, but not
    * if it has powered off.
    */
-  stopAndSaveState(): StoppedState
+  stopAndSaveState(): SavedState
   cont(): Promise<void>
+  /**
+   * Sets the throttling until the next call.
+   * @param intensity - the share of time to stay idle, from 0 (no throttling) to 1
+   * @returns false if throttling is not possible on this host
+   */
+  throttle(intensity: number): boolean
   /** Calls back once when the guest is idle, possibly at once. Returns a cancel function. */
   whenIdle(callback: () => void): () => void
   /** Returns false if the guest is known to be idle at this moment. */

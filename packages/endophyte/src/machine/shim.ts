@@ -21,7 +21,7 @@ export const SHIM_QEMU_MAJOR_MAX = 10
  * QEMU inherits the library and the sockets as descriptors, so that it needs no access to any
  * directory, and nothing is left in one if this process is killed.
  */
-export class Preload {
+export class Shim {
   readonly #library: number
   readonly #userfault: ShimSocket
   readonly #log: ShimSocket | undefined
@@ -33,9 +33,9 @@ export class Preload {
   #isHandedOn = false
 
   /** Returns undefined if the system refuses any of it. QEMU then runs without the shim. */
-  static open(version: QemuVersion): Preload | undefined {
+  static open(version: QemuVersion): Shim | undefined {
     try {
-      return new Preload(version)
+      return new Shim(version)
     } catch {
       return undefined
     }

@@ -20,9 +20,9 @@ import {
 import { QemuStartError } from '../errors.ts'
 import { createGuardedMachine } from '../machine/guarded-machine.ts'
 import type { Machine } from '../machine/machine.ts'
-import type { QemuAccelerator } from '../core/qemu/qemu-command.ts'
+import type { QemuAccelerator } from '../core/qemu/qemu-machine.ts'
 import { readArmProcessor, registersIn } from './probe-arm.ts'
-import { queryQemu, type QemuProbe } from '../qemu/probe.ts'
+import { type QemuProbe, queryQemu } from '../qemu/probe.ts'
 import type { QemuSpawner } from '../qemu/spawner.ts'
 
 /** The result of {@link probeAccelerator}. */

@@ -6,7 +6,8 @@ import {
   MemoryError,
   type TrackerTierName,
 } from '@mycelium/ram'
-import { createGuardedMachine, type GuestFiles } from '../machine/guarded-machine.ts'
+import { createGuardedMachine } from '../machine/guarded-machine.ts'
+import type { GuestFiles } from '../machine/machine-init.ts'
 import type { Machine } from '../machine/machine.ts'
 import { SHIM_QEMU_MAJOR_MAX } from '../machine/shim.ts'
 import type { QemuProbe } from '../qemu/probe.ts'

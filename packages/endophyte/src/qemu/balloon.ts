@@ -1,7 +1,7 @@
 /** Drives a guest's virtio balloon. See `hw/virtio/virtio-balloon.c` in QEMU. */
 import { fstatSync } from 'node:fs'
 import type { Region } from '@mycelium/ram'
-import type { Qemu } from './qemu-types.ts'
+import type { Qemu } from './qemu.ts'
 
 export interface BalloonReading {
   /** The RAM that is not in the balloon, as the guest claims. */

@@ -1,6 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { HangDetector } from '../core/qemu/hang-detector.ts'
-import type { Qemu } from './qemu-types.ts'
+import type { Qemu } from './qemu.ts'
 
 /** Checks whether a QEMU responds: the I/O shell around {@link HangDetector}. */
 export class HangCheck {

@@ -2,7 +2,7 @@ import type { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { FrameStream, padFrames, takeFrames } from '../core/network/frame-stream.ts'
 import { answerTime, takeTimeRequests, timeRequestOf } from '../core/network/host-time.ts'
-import type { NetworkCardInit } from '../core/qemu/qemu-command.ts'
+import type { NetworkCardInit } from '../core/qemu/qemu-machine.ts'
 
 /**
  * The limit on frames queued for QEMU. A guest that is slower than its network loses frames, like

@@ -4,19 +4,19 @@ import { promisify } from 'node:util'
 import { hostArchitecture } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
 import { findProgram, unlessAborted } from '@mycelium/interface/system'
-import type { QemuAccelerator, QemuArchitecture } from '../core/qemu/qemu-command.ts'
+import type { QemuAccelerator, QemuArchitecture } from '../core/qemu/qemu-machine.ts'
 import {
   formatVersion,
   isOlder,
   machineTypeOf,
   missingFeatures,
   parseQemuVersion,
-  qemuBinary,
   QEMU_VERSION_MIN,
-  qemuPackage,
-  supportedMachineTypes,
   type QemuAnswers,
+  qemuBinary,
+  qemuPackage,
   type QemuVersion,
+  supportedMachineTypes,
 } from '../core/qemu/qemu-probe.ts'
 import { NoQemuError, QemuFeatureError, QemuStartError, QemuVersionError } from '../errors.ts'
 import type { QmpClient } from './qmp-client.ts'

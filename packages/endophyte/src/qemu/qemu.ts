@@ -1,5 +1,5 @@
 /** Drives one QEMU process: starts it, pauses and resumes its guest, and saves and loads state. */
-import { open, type FileHandle } from 'node:fs/promises'
+import { type FileHandle, open } from 'node:fs/promises'
 import { fstatSync, readSync } from 'node:fs'
 import type { Duplex } from 'node:stream'
 import type { AbortOptions } from '@mycelium/interface'
@@ -22,7 +22,7 @@ import { connectQmp, type QmpClient } from './qmp-client.ts'
 import { migrationEnd, MigrationSocket } from './migration.ts'
 import { openNamelessFile } from './nameless-file.ts'
 import { NetworkCard } from './network-card.ts'
-import type { Qemu, QemuDeps, QemuEvents, QemuInit, SavedState } from './qemu-types.ts'
+import type { QemuDeps, QemuEvents, QemuInit, SavedState } from './qemu-types.ts'
 import { RunCommands } from './run-commands.ts'
 import { Screen, type WhenCommitted } from './screen.ts'
 import type { QemuDescriptor, QemuExit, QemuProcess } from './spawner.ts'
@@ -30,17 +30,18 @@ import type { QemuDescriptor, QemuExit, QemuProcess } from './spawner.ts'
 /** The migration bandwidth, 100 GB/s. The default of 128 MiB/s would slow down saving the head. */
 const BANDWIDTH_BYTES_PER_S = 100_000_000_000
 
-/** @throws {RangeError} `init.machine` is out of bounds */
-export function createQemu(deps: QemuDeps, init: QemuInit): Qemu {
-  return new ProcessQemu(deps, init)
-}
-
-class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
-  readonly exited: Promise<QemuExit>
+/**
+ * One QEMU process. Methods reject with `ERR_ENDOPHYTE_CLOSED` before `start` and after `stop`,
+ * with `ERR_ENDOPHYTE_QMP_LOST` if QEMU ends meanwhile, and with `ERR_ENDOPHYTE_QMP` if it refuses.
+ * At most one of `stopAndSaveState`, `cont`, `saveHead` and `load` may be under way at a time.
+ */
+export class Qemu extends TypedTarget<QemuEvents> implements AsyncDisposable {
+  readonly #exit = Promise.withResolvers<QemuExit>()
+  /** Settles when QEMU is gone. Never rejects; never settles if it was never started. */
+  readonly exited: Promise<QemuExit> = this.#exit.promise
   readonly #deps: QemuDeps
   readonly #init: QemuInit
   readonly #arguments: readonly string[]
-  #resolveExited: (exit: QemuExit) => void = () => {}
   #phase: 'new' | 'starting' | 'up' | 'gone' = 'new'
   #process: QemuProcess | undefined
   #qmp: QmpClient | undefined
@@ -63,21 +64,21 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
   /** Resolves when spawning has succeeded or failed. Never rejects. */
   #spawned: Promise<void> = Promise.resolve()
 
+  /** @throws {RangeError} `init.machine` is out of bounds */
   constructor(deps: QemuDeps, init: QemuInit) {
     super()
     this.#deps = deps
     this.#init = Object.freeze({ ...init })
     this.#arguments = buildQemuArguments(init.machine, init.role)
-    this.exited = new Promise((resolve) => {
-      this.#resolveExited = resolve
-    })
   }
 
+  /** @throws {QemuClosedError} `ERR_ENDOPHYTE_CLOSED`: not started, or stopped */
   get pid(): number {
     if (!this.#process) throw this.#closed()
     return this.#process.pid
   }
 
+  /** The QMP client for other commands. A `stop` or `cont` sent through it counts as external. */
   get qmp(): QmpClient {
     if (!this.#qmp || this.#phase !== 'up') throw this.#closed()
     return this.#qmp
@@ -88,13 +89,21 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     return this.#commands
   }
 
+  /** Thread ids of the vCPUs: for throttling, and to see whether the guest runs. */
   get vcpuThreads(): readonly number[] {
     return this.#vcpuThreads
   }
+
+  /** True if the guest was paused externally, or has shut down. */
   get pausedByOther(): boolean {
     return this.#paused === 'by-other'
   }
 
+  /**
+   * Starts the process, with the guest paused or waiting for a state. Call it once.
+   *
+   * Rejects with `ERR_ENDOPHYTE_QEMU_START`, or with the system's error if a file cannot be opened.
+   */
   async start(options: AbortOptions = {}): Promise<void> {
     if (this.#phase !== 'new') throw this.#closed()
     this.#phase = 'starting'
@@ -114,6 +123,11 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     }
   }
 
+  /**
+   * Pauses the guest if it runs, and saves its device state, in one write to QEMU.
+   *
+   * Both promises reject with `ERR_ENDOPHYTE_PAUSED` if it was paused externally or has shut down.
+   */
   stopAndSaveState(): SavedState {
     const commands = this.#runCommands
     if (this.#paused === 'by-other' && !this.#isOff) {
@@ -135,6 +149,11 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     return { stopped, state }
   }
 
+  /**
+   * Resumes the guest.
+   *
+   * Rejects with `ERR_ENDOPHYTE_PAUSED` if it was paused externally or has shut down.
+   */
   async cont(): Promise<void> {
     const commands = this.#runCommands
     if (this.#paused === 'by-other') throw new QemuPausedError()
@@ -152,6 +171,13 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     }
   }
 
+  /**
+   * Saves the head for `joinStream`: the configuration, and memory outside guest RAM. This pauses a
+   * running guest for about a millisecond, and makes QEMU check that the machine can migrate.
+   * Repeat it after a hot-plug.
+   *
+   * Rejects with `ERR_ENDOPHYTE_MACHINE_STATE` or `ERR_ENDOPHYTE_STREAM`.
+   */
   async saveHead(options: AbortOptions = {}): Promise<Uint8Array> {
     const { qmp } = this
     const ran = this.#paused === 'no'
@@ -168,6 +194,12 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     return cutHead(migration, state)
   }
 
+  /**
+   * Loads a stream from `joinStream`, once, in the roles `wait` and `try`. Guest RAM must already
+   * be complete. The guest is paused afterwards.
+   *
+   * Rejects with `ERR_ENDOPHYTE_MACHINE_STATE` if the stream does not fit. QEMU is then unusable.
+   */
   async load(stream: Uint8Array): Promise<void> {
     const { qmp } = this
     const incoming = this.#process?.sockets[DESCRIPTOR.incoming]
@@ -198,11 +230,10 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     if (networkCard && !firmware) this.#card?.wasLoaded(networkCard.mac)
   }
 
-  async loadAndContinue(stream: Uint8Array): Promise<void> {
-    await this.load(stream)
-    await this.cont()
-  }
-
+  /**
+   * Delivers whole, length-prefixed frames to the guest's network card, or drops them if the queue
+   * is full. The caller must not change the array afterwards.
+   */
   deliver(frames: Uint8Array): void {
     if (!this.#second) return this.#card?.deliver(frames)
     const { untagged, others } = splitByTag(frames, this.#second.vlan)
@@ -210,6 +241,12 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     if (untagged.length > 0) this.#second.card.deliver(untagged)
   }
 
+  /**
+   * Connects to the VNC server of a machine with firmware, which needs no password. Input waits
+   * while this driver has paused the guest. Rejects with a `RangeError` at the ninth connection.
+   *
+   * @param whenCommitted - holds the server's output. By default it passes at once.
+   */
   async openScreen(whenCommitted?: WhenCommitted): Promise<Duplex> {
     const { qmp } = this
     const { user, role } = this.#init
@@ -218,12 +255,14 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     return await this.#screen.open(whenCommitted)
   }
 
+  /** Types on the guest's console. Returns false if the guest is not reading, so stop typing. */
   type(text: string): boolean {
     const console = this.#process?.sockets[DESCRIPTOR.console]
     if (!console || this.#phase !== 'up') throw this.#closed()
     return console.write(text)
   }
 
+  /** Kills QEMU at once, since it holds no lasting data. Resolves when it is gone. Idempotent. */
   async stop(): Promise<void> {
     // A process cannot be killed until it has been spawned.
     await this.#spawned
@@ -334,9 +373,6 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     qmp.addEventListener('RESET', ({ detail: { guest, reason } }) => {
       this.emit('reset', { guest, reason })
     })
-    qmp.addEventListener('GUEST_PANICKED', ({ detail: { action } }) => {
-      this.emit('panicked', { action })
-    })
   }
 
   #listenToConsole(socket: Duplex | undefined): void {
@@ -393,7 +429,7 @@ class ProcessQemu extends TypedTarget<QemuEvents> implements Qemu {
     // A socket that is not read would never reach its end and close.
     for (const socket of this.#process?.sockets ?? []) socket?.resume().end()
     this.emit('exited', exit)
-    this.#resolveExited(exit)
+    this.#exit.resolve(exit)
   }
 
   #closed(): QemuClosedError {

@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs'
-import type { QemuAccelerator } from '../core/qemu/qemu-command.ts'
+import type { QemuAccelerator } from '../core/qemu/qemu-machine.ts'
 import type { QemuUser } from './spawner.ts'
 
 /** The user nobody and the group nogroup of Debian and Ubuntu, which own no file. */

@@ -1,7 +1,13 @@
 import type { BulkChannel, BulkChannelProvider, Clock, VmPort } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import type { HeldLease } from '@mycelium/lease'
-import { type AppliedEpoch, createStandby, formatName, type RamStandby } from '@mycelium/ram'
+import {
+  type AppliedEpoch,
+  createStandby,
+  formatName,
+  type RamStandby,
+  type RamStandbyEvents,
+} from '@mycelium/ram'
 import type { FinalCheckpoint } from '../checkpoint/checkpoint-loop.ts'
 import { RECONNECT_MS } from '../constants.ts'
 import { decodeLease } from '../core/lease/lease-request.ts'
@@ -12,7 +18,7 @@ import { applyStateChanges, decodeFullState } from '../core/checkpoint/state-att
 import type { DeviceState } from '../core/checkpoint/state-difference.ts'
 import type { DiskReplica } from '../disk/disk-replica.ts'
 import { GuestEndedError, OtherMachineError, StateError } from '../errors.ts'
-import { giveBack } from '../lease/release-lease.ts'
+import { releaseLease } from '../lease/release-lease.ts'
 import type {
   EndophyteEvents,
   HeldLeases,
@@ -21,14 +27,14 @@ import type {
   WatchPeer,
 } from '../host-types.ts'
 import { LeaseOperations } from '../lease/lease-operations.ts'
-import type { Machine } from '../machine/machine.ts'
-import { Promoter } from './promoter.ts'
-import type { Continuation, PromotionDeps } from './promotion.ts'
+import type { Machine, MachineEvents } from '../machine/machine.ts'
+import { type Continuation, Promoter, type PromotionDeps } from './promotion.ts'
 import { sleep } from '../sleep.ts'
 import { serveChecks } from './standby-checks.ts'
 import { StateTrials } from './state-trials.ts'
 import { StatusLines } from '../status-lines.ts'
 import { watchFaults } from '../watch-faults.ts'
+import { listen } from '../listen.ts'
 
 const PATIENT = 'lost contact with the active host, and waits longer, because this host stalls too'
 
@@ -116,21 +122,20 @@ export class StandbyVm {
    */
   async start(kept?: Promise<FinalCheckpoint>): Promise<void> {
     const { machine } = this.#deps
+    const { signal } = this.#stopping
     // The new active host holds its output for this one, so it should not have to dial twice.
-    const opened = kept && this.#listen()
-    machine.addEventListener(
-      'exited',
-      ({ detail }) => {
-        const error = new GuestEndedError(`the waiting QEMU ended: ${detail.reason}`)
+    const opened = kept && this.#openedChannels()
+    listen<MachineEvents>(machine, signal, {
+      exited: ({ reason }) => {
+        const error = new GuestEndedError(`the waiting QEMU ended: ${reason}`)
         this.#step({ type: 'exited', error })
       },
-      { signal: this.#stopping.signal },
-    )
+    })
     await machine.start()
     const last = await kept
     if (last) await machine.disk?.keep(last.name)
     this.#state = last?.state
-    this.#stopping.signal.throwIfAborted()
+    signal.throwIfAborted()
     this.#disk = machine.disk?.follow(() => this.#replica?.applied !== undefined, machine.region)
     void this.#disk?.refusal.then((error) => this.#fail(error))
     // Replication starts after QEMU, so what QEMU wrote to RAM at start is part of the image.
@@ -145,18 +150,10 @@ export class StandbyVm {
         ...(last?.base && { base: last.base }),
       },
     )
-    this.#replica.addEventListener(
-      'detached',
-      ({ detail }) => this.#step({ type: 'closed', reason: detail.reason?.message }),
-      { signal: this.#stopping.signal },
-    )
-    this.#replica.addEventListener(
-      'refused',
-      ({ detail }) => {
-        this.#lines.say(`refused a checkpoint: ${detail.text}`, 'refused')
-      },
-      { signal: this.#stopping.signal },
-    )
+    listen<RamStandbyEvents>(this.#replica, signal, {
+      detached: ({ reason }) => this.#step({ type: 'closed', reason: reason?.message }),
+      refused: ({ text }) => this.#lines.say(`refused a checkpoint: ${text}`, 'refused'),
+    })
     if (kept) this.#step({ type: 'stayed' })
     void this.#accept(opened)
     void this.#watchLease()
@@ -257,14 +254,14 @@ export class StandbyVm {
 
   // ---- replication -----------------------------------------------------------------------------
 
-  #listen(): AsyncIterable<BulkChannel> {
+  #openedChannels(): AsyncIterable<BulkChannel> {
     const { signal } = this.#standingBy
     return this.#deps.channels.accept(`vm/${this.#config.vm}/ram/`, { signal })
   }
 
   async #accept(opened: AsyncIterable<BulkChannel> | undefined): Promise<void> {
     try {
-      for await (const channel of opened ?? this.#listen()) {
+      for await (const channel of opened ?? this.#openedChannels()) {
         this.#step({ type: 'opened', channel, purpose: channel.purpose })
         await this.#attached
       }
@@ -364,7 +361,7 @@ export class StandbyVm {
     }
     // QEMU has ended at the last moment, and nobody else would release the lease.
     await continuation?.primary.stop()
-    await giveBack(lease, this.#deps.clock)
+    await releaseLease(lease, this.#deps.clock)
   }
 
   get #promotionDeps(): PromotionDeps {

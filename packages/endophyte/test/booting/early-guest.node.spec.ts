@@ -9,7 +9,7 @@ import { HELD_OUTPUT_MAX } from '../../src/booting/lease-gate.ts'
 import type { BootingHostDeps } from '../../src/booting/types.ts'
 import { WAIT_TTLS } from '../../src/core/booting/boot-overlap.ts'
 import { encodeVmRecord } from '../../src/core/vm-record.ts'
-import type { GuardedMachines } from '../../src/machine/machine-factory.ts'
+import type { MachineFactory } from '../../src/machine/machine-factory.ts'
 import type { MachineEvents } from '../../src/machine/machine.ts'
 import { segmentOf } from '../segments.ts'
 
@@ -74,7 +74,7 @@ async function startEarly(hasRival = false) {
   const host = new BootingVmHost(
     deps as BootingHostDeps,
     config,
-    machines as unknown as GuardedMachines,
+    machines as unknown as MachineFactory,
   )
   const taken = hasRival && third!.leases.acquire('vm', initOf(THIRD))
   await clock.advance(1)

@@ -11,7 +11,7 @@ import { dirname, join } from 'node:path'
 import { prepareGuestImage } from '@mycelium/images'
 import { createRegion, shimPath } from '@mycelium/ram'
 import { findGuard } from '../../src/machine/guard.ts'
-import { GuardedMachines } from '../../src/machine/machine-factory.ts'
+import { MachineFactory } from '../../src/machine/machine-factory.ts'
 import { probeQemu } from '../../src/index.ts'
 
 const { kernelPath, initrdPath } = await prepareGuestImage()
@@ -20,7 +20,7 @@ copyFileSync(kernelPath, guest.kernelPath)
 copyFileSync(initrdPath, guest.initrdPath)
 const qemu = await probeQemu()
 const init = { qemu, guest, accelerator: 'tcg', kernelArguments: '', memoryBytes: 64 * 2 ** 20 }
-using machines = new GuardedMachines({ ...init, accelerator: 'tcg' })
+using machines = new MachineFactory({ ...init, accelerator: 'tcg' })
 // A standby of a guest that fails over by rebooting does only this until its takeover.
 machines.pinFiles()
 // This loads the addon. The bundle keeps its addons open, but the sources do not.

@@ -1,5 +1,5 @@
 /** Runs the test guest in a real QEMU, with access to its console, events and memory. */
-import { readFileSync, readSync, writeSync, type PathLike } from 'node:fs'
+import { type PathLike, readFileSync, readSync, writeSync } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 import type { Duplex } from 'node:stream'
 import {
@@ -9,11 +9,11 @@ import {
   prepareGuestImage,
 } from '@mycelium/images'
 import { emulatedPlatform } from '../../src/core/probe/host-abilities.ts'
-import type { QemuMachine } from '../../src/core/qemu/qemu-command.ts'
+import type { QemuMachine } from '../../src/core/qemu/qemu-machine.ts'
 import { openNamelessFile } from '../../src/qemu/nameless-file.ts'
 import { probeQemu, type QemuProbe } from '../../src/qemu/probe.ts'
-import { createQemu } from '../../src/qemu/qemu.ts'
-import type { Qemu, QemuEvents } from '../../src/qemu/qemu-types.ts'
+import { Qemu } from '../../src/qemu/qemu.ts'
+import type { QemuEvents } from '../../src/qemu/qemu-types.ts'
 import { createDirectSpawner, type QemuUser } from '../../src/qemu/spawner.ts'
 
 export const MEMORY_BYTES = 128 * 1_048_576
@@ -75,7 +75,7 @@ export async function makeGuest(
   const memory = await openNamelessFile(MEMORY_BYTES)
   const { binary } = host.probe
   const { role = 'run', ...rest } = init
-  const qemu = createQemu(
+  const qemu = new Qemu(
     { spawner: createDirectSpawner() },
     {
       binary,

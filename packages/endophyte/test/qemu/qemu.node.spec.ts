@@ -97,7 +97,8 @@ test('a second QEMU resumes from header, state and memory, and can reboot', asyn
   await active.qemu.stop()
   const last = parseGuestTick(active.lines.at(-1) ?? '')
   const next = standby.line(/^tick /)
-  await standby.qemu.loadAndContinue(joinStream(head, state))
+  await standby.qemu.load(joinStream(head, state))
+  await standby.qemu.cont()
   const resumed = parseGuestTick(await next)
   expect(resumed?.errors).toBe(0)
   // A line that the pause cut in two is complete on neither console.

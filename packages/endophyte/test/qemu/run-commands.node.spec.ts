@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { DESCRIPTOR } from '../../src/core/qemu/qemu-descriptors.ts'
-import { Preload } from '../../src/machine/shim.ts'
+import { Shim } from '../../src/machine/shim.ts'
 import { openNamelessFile } from '../../src/qemu/nameless-file.ts'
 import { PauseClient } from '../../src/qemu/pause-client.ts'
 import { probeQemu } from '../../src/qemu/probe.ts'
@@ -14,24 +14,24 @@ import { connectQmp } from '../../src/qemu/qmp-client.ts'
 /** @param environment - overrides that of the shim */
 async function start(environment: NodeJS.ProcessEnv = {}) {
   const { binary, version } = await probeQemu()
-  const [state, preload] = [await openNamelessFile(), Preload.open(version)!]
+  const [state, shim] = [await openNamelessFile(), Shim.open(version)!]
   const stdio = Array<'ignore' | 'pipe' | number>(DESCRIPTOR.state).fill('ignore')
   stdio[DESCRIPTOR.qmp] = 'pipe'
   stdio.push(state.fd)
-  const env = { ...process.env, ...preload.environment(stdio.length), ...environment }
+  const env = { ...process.env, ...shim.environment(stdio.length), ...environment }
   const monitor = ['-chardev', `socket,id=qmp,fd=${DESCRIPTOR.qmp}`, '-mon', 'qmp,mode=control']
   const args = ['-machine', 'none', '-nodefaults', '-display', 'none', ...monitor]
-  const qemu = spawn(binary, args, { stdio: [...stdio, ...preload.descriptors], env })
+  const qemu = spawn(binary, args, { stdio: [...stdio, ...shim.descriptors], env })
   const exited = once(qemu, 'exit')
   onTestFinished(async () => {
     qemu.kill('SIGKILL')
     await exited
-    preload.close()
+    shim.close()
     await state.close()
   })
   const socket = qemu.stdio[DESCRIPTOR.qmp] as Socket
   const qmp = await connectQmp({ socket })
-  await vi.waitFor(() => expect(preload.pauseSocket).toBeDefined(), { timeout: 30_000 })
+  await vi.waitFor(() => expect(shim.pauseSocket).toBeDefined(), { timeout: 30_000 })
   const events: string[] = []
   for (const name of ['STOP', 'RESUME'] as const)
     qmp.addEventListener(name, () => events.push(name))
@@ -40,7 +40,7 @@ async function start(environment: NodeJS.ProcessEnv = {}) {
     write.mock.calls
       .flatMap(([text]) => (text as string).match(/(?<="execute":")[^"]+/g) ?? [])
       .filter((command) => command !== 'query-status')
-  const commands = new RunCommands(qmp, preload.pauseSocket)
+  const commands = new RunCommands(qmp, shim.pauseSocket)
   return { qemu, qmp, socket, commands, state, events, sent }
 }
 

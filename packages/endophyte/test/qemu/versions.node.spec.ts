@@ -56,7 +56,8 @@ describe('a guest with two vCPUs resumes', () => {
     await active.qemu.stop()
     const last = parseGuestTick(active.lines.at(-1) ?? '')
     const next = standby.line(/^tick /)
-    await standby.qemu.loadAndContinue(joinStream(head, state))
+    await standby.qemu.load(joinStream(head, state))
+    await standby.qemu.cont()
     const resumed = parseGuestTick(await next)
     expect(resumed?.errors).toBe(0)
     // A line that the pause cut in two is complete on neither console.

@@ -2,7 +2,7 @@
  * Compares arm64 hosts with KVM. Their guests see the host's own CPU, so an equal MIDR is not
  * enough for two hosts to exchange a running guest.
  */
-import type { GicVersion } from '../qemu/qemu-command.ts'
+import type { GicVersion } from '../qemu/qemu-machine.ts'
 
 /** What an arm64 host reports in addition to the MIDR of its first CPU. */
 export interface ArmTraits {

@@ -4,7 +4,7 @@
  */
 import { type ArmTraits, gicVersionsFor } from './arm-hosts.ts'
 import { INSTRUCTIONS, offeredFeatures } from './cpu-features.ts'
-import type { GuestHardware, QemuAccelerator, QemuArchitecture } from '../qemu/qemu-command.ts'
+import type { GuestHardware, QemuAccelerator, QemuArchitecture } from '../qemu/qemu-machine.ts'
 import { machineTypeOf, QEMU_VERSION_MIN } from '../qemu/qemu-probe.ts'
 
 /** A host's CPU, as guests see it under KVM. */

@@ -3,15 +3,10 @@
  * shared and read-only, so it is in no saved state, and QEMU discards the guest's writes.
  */
 import { DESCRIPTOR_COUNT, pathOf } from './qemu-descriptors.ts'
+import type { QemuMachine } from './qemu-machine.ts'
 
 /** Linux adds persistent memory in steps of this size. */
 const STEP_BYTES = 2_097_152
-
-interface Machine {
-  readonly architecture: string
-  readonly deviceVersion?: number
-  readonly localDisks?: readonly (object | { readonly mappedBytes: number })[]
-}
 
 interface MappedDisk {
   /** Its position among the local disks. */
@@ -20,11 +15,11 @@ interface MappedDisk {
 }
 
 /** An NVDIMM is described by ACPI, which guests on arm64 do not have. */
-export function mappedDisksOf(machine: Machine): readonly MappedDisk[] {
+export function mappedDisksOf(machine: QemuMachine): readonly MappedDisk[] {
   const { architecture, deviceVersion, localDisks = [] } = machine
   if (architecture !== 'x86_64' || deviceVersion !== 2) return []
   return localDisks
-    .map((disk, index) => ({ index, bytes: 'mappedBytes' in disk ? disk.mappedBytes : 0 }))
+    .map((disk, index) => ({ index, bytes: 'path' in disk ? (disk.mappedBytes ?? 0) : 0 }))
     .filter(({ bytes }) => bytes > 0 && bytes % STEP_BYTES === 0)
 }
 

@@ -1,6 +1,6 @@
 /** The requirements on an installed QEMU, and the parsing of its responses. */
 
-import type { QemuAccelerator, QemuArchitecture } from './qemu-command.ts'
+import type { QemuAccelerator, QemuArchitecture } from './qemu-machine.ts'
 
 export interface QemuVersion {
   readonly major: number

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { emulatedPlatform } from '../../../src/core/probe/host-abilities.ts'
-import { buildQemuArguments, type QemuMachine } from '../../../src/core/qemu/qemu-command.ts'
+import { buildQemuArguments } from '../../../src/core/qemu/qemu-command.ts'
+import type { QemuMachine } from '../../../src/core/qemu/qemu-machine.ts'
 
 const MEBIBYTE = 2 ** 20
 const machine: QemuMachine = {

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
+import { buildQemuArguments } from '../../../src/core/qemu/qemu-command.ts'
 import {
-  buildQemuArguments,
   KERNEL_ARGUMENTS_BYTES_MAX,
   MEMORY_BYTES_MAX,
   MEMORY_BYTES_MIN,
   MEMORY_BYTES_STEP,
-  VCPUS_MAX,
   type QemuMachine,
-} from '../../../src/core/qemu/qemu-command.ts'
+  VCPUS_MAX,
+} from '../../../src/core/qemu/qemu-machine.ts'
 
 const machine: QemuMachine = {
   architecture: 'x86_64',
