@@ -6,11 +6,11 @@ import type { NodeId, Random } from '@mycelium/interface'
 import type { Coverage, Trace, VirtualClock } from '@mycelium/simulator'
 import { Alarm } from '../src/alarm.ts'
 import {
-  Copy,
-  type CopyHeader,
-  type CopyInput,
   type DiskOperation,
   type DiskResult,
+  ReplicaCore,
+  type ReplicaHeader,
+  type ReplicaInput,
 } from '../src/core/replica.ts'
 import {
   type Change,
@@ -62,7 +62,7 @@ export class SimMachine {
     new Map()
   /** The content of each snapshot. A block that was damaged when it was taken is undefined. */
   readonly snapshots: Map<string, readonly (number | undefined)[]> = new Map()
-  header: CopyHeader | undefined
+  header: ReplicaHeader | undefined
   marks: Set<number> = new Set()
   boot = 'boot'
   downUntil = 0
@@ -72,7 +72,7 @@ export class SimMachine {
   readonly #stage: Stage
   readonly #dirty = new Set<number>()
   readonly #alarm: Alarm
-  #core = new Copy(this.boot, SIZES.regionBytes)
+  #core = new ReplicaCore(this.boot, SIZES.regionBytes)
   #lastName = 0
   /** `loan` is 0 after the first refusal. */
   #lent: { loan: number; readonly marked: number[] } | undefined
@@ -89,7 +89,7 @@ export class SimMachine {
     return this.#core.hasFailed || this.#isPoisoned || this.header?.failedBoot === this.boot
   }
 
-  step(input: CopyInput): void {
+  step(input: ReplicaInput): void {
     const { clock, random } = this.#stage
     const core = this.#core
     for (const effect of core.step(input, clock.now())) {
@@ -131,7 +131,7 @@ export class SimMachine {
     if (this.hasFailed && this.header?.failedBoot !== this.boot) this.#losePower()
     this.#lent = undefined
     this.#isPoisoned = false
-    this.#core = new Copy(this.boot, SIZES.regionBytes)
+    this.#core = new ReplicaCore(this.boot, SIZES.regionBytes)
     this.downUntil = this.#stage.clock.now() + downMs
     for (const session of this.sessions.values()) session.lose()
     this.sessions.clear()

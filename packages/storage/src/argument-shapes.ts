@@ -1,22 +1,25 @@
-/** The types of the fields of public arguments, which are checked at run time. */
+/** What public arguments are checked for at run time: their methods, or their fields' types. */
 import { ABORT_OPTIONS, type Shape } from '@mycelium/interface/arguments'
 import type { VolumeSpec } from './core/record.ts'
 import type { LanesInit } from './data-path.ts'
-import type { ReplicaOptions, VolumeSnapshot } from './snapshots/types.ts'
 import type { AcquireOptions, OpenOptions } from './volume-engine.ts'
 
-export const CHANNELS: readonly string[] = ['open', 'accept']
-export const LEASES: readonly string[] = ['acquire', 'read']
-export const LEASE: readonly string[] = ['update', 'release']
+export const CHANNEL_PROVIDER_METHODS: readonly string[] = ['open', 'accept']
+export const LEASE_PROVIDER_METHODS: readonly string[] = ['acquire', 'read']
+export const LEASE_METHODS: readonly string[] = ['update', 'release']
 
-export const LANES: Shape<LanesInit> = {
+export const LANES_INIT: Shape<LanesInit> = {
   hosts: 'strings',
   port: 'number?',
   onFallback: 'function?',
   reachable: 'function?',
   isSpare: 'function?',
 }
-export const SPEC: Shape<VolumeSpec> = { sizeBytes: 'number', copiesMin: 'number?', key: 'bytes?' }
+export const VOLUME_SPEC: Shape<VolumeSpec> = {
+  sizeBytes: 'number',
+  copiesMin: 'number?',
+  key: 'bytes?',
+}
 export const ACQUIRE_OPTIONS: Shape<AcquireOptions> = {
   ...ABORT_OPTIONS,
   ttlMs: 'number?',
@@ -29,5 +32,3 @@ export const OPEN_OPTIONS: Shape<OpenOptions> = {
   away: 'strings?',
   key: 'bytes?',
 }
-export const SNAPSHOT: Shape<VolumeSnapshot> = { id: 'string', sizeBytes: 'number' }
-export const REPLICA_OPTIONS: Shape<ReplicaOptions> = { ...ABORT_OPTIONS, on: 'strings?' }

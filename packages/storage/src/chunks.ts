@@ -2,9 +2,8 @@
 import { hash } from 'node:crypto'
 import type { BlockVolume } from '@mycelium/interface'
 import { checkFields, checkType } from '@mycelium/interface/arguments'
-import { REGION_BYTES } from './core/disk-history/disk-history.ts'
+import { type DiskWrite, REGION_BYTES } from './core/disk-history/disk-history.ts'
 import type { DiskMap } from './core/disk-history/disk-map.ts'
-import type { DiskWrite } from './core/disk-history/disk-write.ts'
 import { SUM_BYTES } from './constants.ts'
 
 /**

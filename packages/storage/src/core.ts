@@ -11,8 +11,7 @@ export {
   originOf,
   REGION_BYTES,
 } from './core/disk-history/disk-history.ts'
-export type { DiskEnd, DiskOrigin } from './core/disk-history/disk-history.ts'
+export type { DiskEnd, DiskOrigin, DiskWrite } from './core/disk-history/disk-history.ts'
 export { DiskMap } from './core/disk-history/disk-map.ts'
 export type { Refusal } from './core/disk-history/disk-map.ts'
-export type { DiskWrite } from './core/disk-history/disk-write.ts'
 export { generationOfEpoch } from './core/generation.ts'

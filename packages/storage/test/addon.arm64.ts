@@ -3,9 +3,9 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { choosePath } from '../src/choose-path.ts'
+import { loadAddon } from '../src/native/addon.ts'
 
 test('the addon of storage loads, and has a ring or says why not', () => {
-  const chosen = choosePath('auto', false)
+  const chosen = loadAddon()
   if (typeof chosen === 'string') assert.match(chosen, /^io_uring is not available/)
 })

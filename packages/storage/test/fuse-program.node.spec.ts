@@ -9,7 +9,7 @@ import { promisify } from 'node:util'
 import { createMemoryDisk } from '@mycelium/interface/testing'
 import { createNbdServer } from '@mycelium/nbd'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { FUSE_PROGRAM } from '../src/fuse-program.ts'
+import { prebuildPath } from '../src/prebuilds.ts'
 
 const MIB = 2 ** 20
 const PATIENCE = { timeout: 20_000, interval: 10 }
@@ -38,7 +38,10 @@ async function mount() {
   const [relay, daemon] = await Promise.all([serve(`${folder}/relay`), serve(`${folder}/daemon`)])
   const [at, path] = [`${folder}/fuse`, `${folder}/fuse/disk`]
   await mkdir(at)
-  const ended = once(spawn(FUSE_PROGRAM, [at, relay.socket, daemon.socket]), 'exit')
+  const ended = once(
+    spawn(prebuildPath('mycelium-fuse'), [at, relay.socket, daemon.socket]),
+    'exit',
+  )
   await vi.waitFor(() => access(path), PATIENCE)
   const file = await open(path, constants.O_RDWR | constants.O_DIRECT)
   onTestFinished(async () => {

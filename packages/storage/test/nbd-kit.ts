@@ -3,11 +3,11 @@ import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import type { NodeId } from '@mycelium/interface'
 import { type Command, RawClient, type Reply } from '@mycelium/test-support/raw-nbd-client'
-import { choosePath } from '../src/choose-path.ts'
+import { loadAddon } from '../src/native/addon.ts'
 import type { EmbeddedEngine, ReplicatedVolume, VolumeAttachment } from '../src/index.ts'
 import { ID, type Network } from './storage-kit.ts'
 
-const chosen = choosePath('auto', false)
+const chosen = loadAddon()
 /**
  * The reason why native path tests cannot run here, if any. An addon that fails to load does not
  * skip them.

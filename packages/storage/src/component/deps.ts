@@ -12,7 +12,7 @@ import type { ReplicaChecks } from './peers/replica-checks.ts'
 import type { VolumeStore } from './store.ts'
 
 /** The parts of a node that its commands and background loops for volumes share. */
-export interface HandlersDeps extends SecretDeps, Pick<NodeContext, 'heavyWork'> {
+export interface VolumeDeps extends SecretDeps, Pick<NodeContext, 'heavyWork'> {
   readonly self: NodeId
   readonly clock: Clock
   readonly random: Random

@@ -17,7 +17,7 @@ import type { Members } from './peers/members.ts'
 import { countInSync } from './health/metrics.ts'
 import type { ReplicaChecks } from './peers/replica-checks.ts'
 import { renderBehind, renderSize } from './sizes.ts'
-import type { LeaseState } from './leases/lease-state.ts'
+import type { LeaseState } from './leases/lease-holder-client.ts'
 import { engineOf, isOnCeph } from './definitions/volume-id.ts'
 
 type Facts = Omit<VolumeView, 'state' | 'message'>
@@ -82,8 +82,8 @@ export function describeVolume(
       state: copy.state,
       isReached: isAnswering(copy),
       isLeaving: copy.isLeaving,
-      ...(copy.finding === 'missing' && { isMissing: true }),
-      ...(copy.finding === 'unchecked' && { isUnchecked: true }),
+      ...(copy.presence === 'missing' && { isMissing: true }),
+      ...(copy.presence === 'unchecked' && { isUnchecked: true }),
       ...(indirect.includes(copy.node) && { isIndirect: true }),
       ...(copy.behind && !isInSync(copy) && { behind: copy.behind }),
       ...(copy.state === 'joining' && copy.node in copied && { percent: copied[copy.node] }),
@@ -173,7 +173,7 @@ function judge(
   const troubles = copies
     .filter(({ isLeaving }) => !isLeaving)
     .flatMap((copy) =>
-      copy.finding === 'away' && drainOf(copy.node)
+      copy.presence === 'away' && drainOf(copy.node)
         ? [`${copy.node} is drained and off`]
         : troublesOf(copy),
     )
@@ -189,8 +189,8 @@ function judge(
   return ['healthy', `${inSync === 1 ? 'only 1 replica' : `${inSync} replicas in sync`}${more}`]
 }
 
-function troublesOf({ node, state, finding }: CheckedCopy): readonly string[] {
-  switch (finding) {
+function troublesOf({ node, state, presence }: CheckedCopy): readonly string[] {
+  switch (presence) {
     case 'present':
       return TROUBLES[state]
     case 'missing':
@@ -207,11 +207,11 @@ function troublesOf({ node, state, finding }: CheckedCopy): readonly string[] {
 
 /** Gives the causes, then the remedies that lose nothing, then the last resort. */
 function whyUnavailable({ name, usedOn, isOpening }: Facts, record: CheckedRecord): Advised {
-  const nodesThat = (finding: CheckedCopy['finding']): string =>
+  const nodesThat = (presence: CheckedCopy['presence']): string =>
     record.copies
-      .filter((copy) => copy.finding === finding && (isInSync(copy) || finding === 'missing'))
+      .filter((copy) => copy.presence === presence && (isInSync(copy) || presence === 'missing'))
       .map(({ node }) => node)
-      .join(finding === 'away' ? ' or ' : ' and ')
+      .join(presence === 'away' ? ' or ' : ' and ')
   const [away, silent] = [nodesThat('away'), nodesThat('silent')]
   const [missing, removed] = [nodesThat('missing'), nodesThat('removed')]
   const causes = [

@@ -6,24 +6,24 @@ import type { VolumeRecord } from '../core/record.ts'
 import type { OpenOptions } from '../volume-engine.ts'
 import type { VolumeDefinition } from './definitions/definition.ts'
 import { describeMove, describeVolume } from './describe.ts'
-import type { HandlersDeps } from './deps.ts'
+import type { VolumeDeps } from './deps.ts'
 import type { InUse } from './leases/open-volumes.ts'
 import type { AttachOptions } from './volumes.ts'
 
 /** Returns a signal that also aborts when the component stops. */
-export function signalOf({ stopped }: HandlersDeps, { signal }: AbortOptions = {}): AbortSignal {
+export function signalOf({ stopped }: VolumeDeps, { signal }: AbortOptions = {}): AbortSignal {
   return AbortSignal.any([stopped, ...(signal ? [signal] : [])])
 }
 
-/** Works like {@link signalOf}, but throws unless this is a full node. */
-export function asAuthority(deps: HandlersDeps, options: AbortOptions | undefined): AbortSignal {
+/** Throws unless this is a full node, and then returns the result of {@link signalOf}. */
+export function requireFullNode(deps: VolumeDeps, options: AbortOptions | undefined): AbortSignal {
   if (deps.members.authorities.includes(deps.self)) return signalOf(deps, options)
   throw new NotReadyError('only full nodes change volumes', { fix: NEEDS_FULL_NODE })
 }
 
 /** Reads a volume's definition and record. With `needsCopy`, an in-sync replica must respond. */
 export async function findVolume(
-  { definitions, holders, openVolumes, replicas, ceph }: HandlersDeps,
+  { definitions, holders, openVolumes, replicas, ceph }: VolumeDeps,
   name: string,
   signal: AbortSignal,
   { needsCopy } = { needsCopy: true },
@@ -49,7 +49,7 @@ interface HoldOptions extends OpenOptions, Pick<AttachOptions, 'ttlMs'> {
 
 /** Opens a volume as its user, but without a socket that an earlier user could reconnect to. */
 export function holdVolume(
-  { engine, holders, openVolumes }: HandlersDeps,
+  { engine, holders, openVolumes }: VolumeDeps,
   definition: VolumeDefinition,
   { ttlMs, ...options }: HoldOptions,
 ): Promise<InUse> {

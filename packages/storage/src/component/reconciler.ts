@@ -6,18 +6,18 @@ import { MEASURED_MAX, orderToMeasure } from '../core/placement/placement.ts'
 import {
   isShortOfNodes,
   type KnownNode,
-  Outages,
-  planVolume,
   maintainerOf,
   type Maintenance,
+  Outages,
+  planVolume,
 } from '../core/placement/plan-volume.ts'
 import { copyOn, isInSync } from '../core/record.ts'
 import type { VolumeView } from './commands.ts'
 import { guestNameOf } from './definitions/guest-name.ts'
 import type { VolumeDefinition } from './definitions/definition.ts'
 import { describeVolume } from './describe.ts'
-import type { HandlersDeps } from './deps.ts'
-import type { LeaseState } from './leases/lease-state.ts'
+import type { VolumeDeps } from './deps.ts'
+import type { LeaseState } from './leases/lease-holder-client.ts'
 import type { ReplicaTrouble } from './health/faults.ts'
 import type { RecordedVolume } from './peers/replica-checks.ts'
 import type { VolumesConfig } from './settings.ts'
@@ -58,7 +58,7 @@ interface Job {
  * only by the nodes that store or use it, the voters, and those that may have to maintain it.
  */
 export class Reconciler {
-  readonly #deps: HandlersDeps
+  readonly #deps: VolumeDeps
   readonly #config: VolumesConfig
   readonly #end = new AbortController()
   readonly #outages = new Outages()
@@ -86,7 +86,7 @@ export class Reconciler {
   /** True if this node has files of the volume, which it may get before it reads the record. */
   hasLocalFiles = false
 
-  constructor(deps: HandlersDeps, config: VolumesConfig, volume: VolumeDefinition) {
+  constructor(deps: VolumeDeps, config: VolumesConfig, volume: VolumeDefinition) {
     this.#deps = deps
     this.#config = config
     this.volume = volume
@@ -142,7 +142,7 @@ export class Reconciler {
     if (!this.hasReplica) return undefined
     const copies = this.#checked?.copies ?? []
     const own = copies.find(({ node }) => node === self)
-    if (own?.finding === 'missing')
+    if (own?.presence === 'missing')
       return copies.some((copy) => isInSync(copy) && isAnswering(copy)) ? 'missing' : 'last'
     if (own === undefined || this.#missed === undefined) return undefined
     // With the same `disk`, the files have come back, as when their disk was mounted late.
@@ -195,12 +195,12 @@ export class Reconciler {
     await replicas.poll(recorded, signal)
     const { copies } = replicas.checked(recorded)
     const isWaiting = openVolumes.useOf(recorded.id).waitsFor !== undefined
-    if (isWaiting || copies.some(({ finding }) => finding !== 'present')) this.wake()
+    if (isWaiting || copies.some(({ presence }) => presence !== 'present')) this.wake()
     const own = copies.find(({ node }) => node === self)
-    if (own?.finding !== 'missing') return
+    if (own?.presence !== 'missing') return
     this.noteMissing(own.disk)
     // Without another replica, files that are deleted but still open hold the only data.
-    const isSource = (copy: CheckedCopy): boolean => isInSync(copy) && copy.finding === 'present'
+    const isSource = (copy: CheckedCopy): boolean => isInSync(copy) && copy.presence === 'present'
     if (!copies.some(isSource)) return
     // All replicas may have been deleted together, so the last findings are not enough.
     await replicas.check(recorded, signal)
@@ -297,7 +297,7 @@ export class Reconciler {
     const wish = members.wishOf(this.volume)
     const isNew = (node: NodeId): boolean => copyOn(record, node) === undefined
     const isSilent = (node: NodeId): boolean =>
-      record.copies.some((copy) => copy.node === node && copy.finding === 'silent')
+      record.copies.some((copy) => copy.node === node && copy.presence === 'silent')
     const replicaNodes = members
       .describe(record.copies.map(({ node }) => node))
       .map((one): KnownNode => (isSilent(one.node) ? { ...one, presence: 'away' } : one))

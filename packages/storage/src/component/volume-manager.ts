@@ -22,13 +22,13 @@ import { createEmbeddedEngine, type EmbeddedEngine } from '../embedded/embedded-
 import { StorageClosedError } from '../errors.ts'
 import { LEASE_NAME_PREFIX } from '../leases/volume-leases.ts'
 import { FINDINGS } from './findings.ts'
-import { type PeerResponse, PeerRpc, type PeerRequest } from './peer-rpc.ts'
+import { type PeerRequest, type PeerResponse, PeerRpc } from './peer-rpc.ts'
 import type { CephAccess } from './engines/ceph-provider.ts'
 import type { VolumeView } from './commands.ts'
 import { replicaWaits, volumeDuties } from './placement/drain.ts'
 import { eraseAllUnused } from './handlers/engine-move.ts'
 import { VolumeStore } from './store.ts'
-import type { HandlersDeps } from './deps.ts'
+import type { VolumeDeps } from './deps.ts'
 import { Handlers } from './handlers/handlers.ts'
 import { DiskProbe } from './health/disk-probe.ts'
 import { type DiskTrouble, replicaFaults } from './health/faults.ts'
@@ -66,7 +66,7 @@ export class VolumeManager implements AsyncDisposable {
   readonly handlers: Handlers
   readonly sockets: Sockets
   readonly snapshots: VolumeSnapshots
-  readonly #deps: HandlersDeps & { readonly folder: string }
+  readonly #deps: VolumeDeps & { readonly folder: string }
   readonly #embedded: EmbeddedEngine
   readonly #sweeper: Sweeper
   readonly #snapshotReconciler: SnapshotReconciler
@@ -178,7 +178,7 @@ export class VolumeManager implements AsyncDisposable {
     this.#running = Promise.all(passes.map((pass) => new ReconcileLoop(context, init).run(pass)))
   }
 
-  get deps(): HandlersDeps {
+  get deps(): VolumeDeps {
     return this.#deps
   }
 

@@ -8,28 +8,28 @@ import { type CopyRecord, isInSync, type VolumeRecord } from './record.ts'
  * - `silent`: its node is connected, and has not answered for a while, or cannot use its disk.
  * - `away`, `removed`: its node is not connected, or is no longer a member.
  */
-export type CopyPresence = 'present' | 'missing' | 'unchecked' | 'silent' | 'away' | 'removed'
+export type ReplicaPresence = 'present' | 'missing' | 'unchecked' | 'silent' | 'away' | 'removed'
 
 export interface CheckedCopy extends CopyRecord {
-  readonly finding: CopyPresence
+  readonly presence: ReplicaPresence
 }
 
 export interface CheckedRecord extends VolumeRecord {
   readonly copies: readonly CheckedCopy[]
 }
 
-export const isAnswering = ({ finding }: CheckedCopy): boolean =>
-  finding === 'present' || finding === 'missing' || finding === 'unchecked'
+export const isAnswering = ({ presence }: CheckedCopy): boolean =>
+  presence === 'present' || presence === 'missing' || presence === 'unchecked'
 
 /** Returns the record as it is now: a missing replica is not in sync, whatever was recorded. */
-export function withFindings(
+export function withPresence(
   record: VolumeRecord,
-  findingOf: (copy: CopyRecord) => CopyPresence,
+  presenceOf: (copy: CopyRecord) => ReplicaPresence,
 ): CheckedRecord {
   const copies = record.copies.map((copy): CheckedCopy => {
-    const finding = findingOf(copy)
-    const isGone = finding === 'missing' && isInSync(copy)
-    return { ...copy, finding, state: isGone ? 'stale' : copy.state }
+    const presence = presenceOf(copy)
+    const isGone = presence === 'missing' && isInSync(copy)
+    return { ...copy, presence, state: isGone ? 'stale' : copy.state }
   })
   return { ...record, copies }
 }
@@ -38,6 +38,6 @@ export function withFindings(
 export function fallbacksOf({ copies }: CheckedRecord): CheckedCopy[] {
   return copies
     .filter((copy) => !isInSync(copy) && copy.disk !== '')
-    .filter(({ finding }) => finding !== 'missing' && finding !== 'removed')
+    .filter(({ presence }) => presence !== 'missing' && presence !== 'removed')
     .sort((one, other) => (other.behind?.since ?? 0) - (one.behind?.since ?? 0))
 }

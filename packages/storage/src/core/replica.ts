@@ -23,7 +23,7 @@ import {
 import { type Procedure, Procedures } from './procedures.ts'
 
 /** The durable header of a replica: the id of its files and the highest epoch it has promised. */
-export interface CopyHeader {
+export interface ReplicaHeader {
   readonly disk: string
   readonly promised: FencingEpoch
   /**
@@ -47,7 +47,7 @@ export type DiskOperation =
    * outdated names its files as abandoned, it sets them aside first.
    */
   | { readonly type: 'open'; readonly sizeBytes: number; readonly hello?: Hello }
-  | { readonly type: 'save'; readonly header: CopyHeader }
+  | { readonly type: 'save'; readonly header: ReplicaHeader }
   | { readonly type: 'mark'; readonly regions: readonly number[] }
   | { readonly type: 'unmark'; readonly keep: readonly number[] }
   /**
@@ -67,12 +67,12 @@ export type DiskResult =
   | Reply
   | {
       readonly type: 'opened'
-      readonly header: CopyHeader
+      readonly header: ReplicaHeader
       readonly marks: readonly number[]
       readonly keepsSnapshots: boolean
     }
 
-export type CopyInput =
+export type ReplicaInput =
   | {
       readonly type: 'request'
       readonly session: number
@@ -83,7 +83,7 @@ export type CopyInput =
   | { readonly type: 'disk'; readonly id: number; readonly result: DiskResult }
   | { readonly type: 'tick' }
 
-export type CopyEffect =
+export type ReplicaEffect =
   | { readonly type: 'reply'; readonly session: number; readonly id: number; readonly reply: Reply }
   | { readonly type: 'disk'; readonly id: number; readonly operation: DiskOperation }
 
@@ -116,15 +116,15 @@ function mustFollow(later: Job['request'], earlier: Job['request']): boolean {
   return isWriting(earlier) && (isWriting(later) || !('offset' in later))
 }
 
-export class Copy {
+export class ReplicaCore {
   readonly #boot: string
   readonly #regionBytes: number
   readonly #procedures = new Procedures()
   readonly #jobs = new Set<Job>()
   readonly #results = new Map<number, DiskResult>()
-  readonly #effects: CopyEffect[] = []
+  readonly #effects: ReplicaEffect[] = []
   /** The header, which is known while the disk is open. */
-  #header: CopyHeader | undefined
+  #header: ReplicaHeader | undefined
   #marks = new Set<number>()
   #sizeBytes = 0
   /** The session of the current owner. Only its requests are served. */
@@ -154,7 +154,7 @@ export class Copy {
     return this.isIdle ? undefined : this.#retryAt
   }
 
-  step(input: CopyInput, now: MonotonicMs): CopyEffect[] {
+  step(input: ReplicaInput, now: MonotonicMs): ReplicaEffect[] {
     this.#now = now
     if (now >= (this.#retryAt ?? Infinity)) this.#retryAt = undefined
     switch (input.type) {

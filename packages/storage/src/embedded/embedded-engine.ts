@@ -20,9 +20,8 @@ import {
 import { TypedTarget } from '@mycelium/interface/events'
 import { createUptimeClock, withClockAndRandom, withTimeout } from '@mycelium/interface/system'
 import { openSnapshotVolume } from '@mycelium/volume'
-import { ACQUIRE_OPTIONS, LEASE, OPEN_OPTIONS, SPEC } from '../argument-shapes.ts'
+import { ACQUIRE_OPTIONS, LEASE_METHODS, OPEN_OPTIONS, VOLUME_SPEC } from '../argument-shapes.ts'
 import { ChannelPath, type ChannelPathDeps } from './channel-path.ts'
-import { choosePath } from '../choose-path.ts'
 import { blockKeyOf } from '../cipher.ts'
 import type { VolumeRecord, VolumeSpec } from '../core/record.ts'
 import { createVolume, type OperationDeps, removeVolume } from '../leases/create-and-remove.ts'
@@ -40,6 +39,7 @@ import {
   StorageWritesLostError,
 } from '../errors.ts'
 import { NativeFastPath } from '../owner/fast-path.ts'
+import { loadAddon } from '../native/addon.ts'
 import { NativeThread } from '../native/thread.ts'
 import { attachByNbd } from '../nbd/nbd-attachment.ts'
 import { type EmbeddedEngineEvents, OwnerDriver } from '../owner/owner-driver.ts'
@@ -145,7 +145,8 @@ export class Engine extends TypedTarget<EmbeddedEngineEvents> implements Embedde
     this.#deps = deps
     this.#init = init
     this.#reserve = new Reserve(resolve(init.folder), init.reserveBytes ?? 0)
-    const chosen = choosePath(init.dataPath ?? 'auto', deps.openBlocks !== undefined)
+    const ownBlocks = deps.openBlocks === undefined ? undefined : 'blocks come from openBlocks'
+    const chosen = init.dataPath === 'typescript' ? 'it was asked for' : (ownBlocks ?? loadAddon())
     const isNative = typeof chosen !== 'string'
     this.dataPath = isNative ? { kind: 'native' } : { kind: 'typescript', reason: chosen }
     this.#thread = isNative ? new NativeThread(chosen) : undefined
@@ -219,7 +220,7 @@ export class Engine extends TypedTarget<EmbeddedEngineEvents> implements Embedde
     on: readonly NodeId[],
     options?: AbortOptions,
   ): Promise<void> {
-    checkReleasedOptions('a volume', spec, SPEC)
+    checkReleasedOptions('a volume', spec, VOLUME_SPEC)
     checkType('nodes', on, 'strings')
     checkReleasedOptions('engine.create', options, ABORT_OPTIONS)
     return await this.#call(options, (signal) =>
@@ -267,7 +268,7 @@ export class Engine extends TypedTarget<EmbeddedEngineEvents> implements Embedde
       warnOnce('MYCELIUM_MISUSE', 'init must be { writer }, got the lease itself')
     else checkReleasedOptions('init of engine.open', init, { writer: 'object?' })
     const { writer } = init
-    if (writer !== undefined) checkType('writer', writer, LEASE)
+    if (writer !== undefined) checkType('writer', writer, LEASE_METHODS)
     checkReleasedOptions('engine.open', options, OPEN_OPTIONS)
     return await this.#call(options, async (signal) => {
       const lease = writer ?? (await this.acquire(id, { signal, wait: false }))
@@ -307,7 +308,7 @@ export class Engine extends TypedTarget<EmbeddedEngineEvents> implements Embedde
     writer: FencingLease,
     options?: OpenOptions,
   ): Promise<VolumeAttachment<ReplicatedVolume> & Closable> {
-    checkType('writer', writer, LEASE)
+    checkType('writer', writer, LEASE_METHODS)
     checkReleasedOptions('engine.attach', options, OPEN_OPTIONS)
     return await this.#call(options, async (signal) => {
       blockKeyOf(id, await this.status(id, { signal }), options?.key)

@@ -10,7 +10,7 @@ import type {
 } from '@mycelium/interface'
 import { checkFactory, checkReleasedOptions, type Shape } from '@mycelium/interface/arguments'
 import type { ConnectionFailures } from '@mycelium/interface/net'
-import { CHANNELS, LANES, LEASES } from '../argument-shapes.ts'
+import { CHANNEL_PROVIDER_METHODS, LANES_INIT, LEASE_PROVIDER_METHODS } from '../argument-shapes.ts'
 import { readBootId } from './boot-id.ts'
 import { SLOW_MS } from '../constants.ts'
 import type { OpenBlocks } from '../replica/replica-folder.ts'
@@ -72,8 +72,8 @@ export interface EmbeddedEngineInit {
 }
 
 const DEPS: Partial<Shape<EmbeddedEngineDeps>> = {
-  channels: CHANNELS,
-  leases: LEASES,
+  channels: CHANNEL_PROVIDER_METHODS,
+  leases: LEASE_PROVIDER_METHODS,
   clock: 'object?',
   openBlocks: 'function?',
   snapshotFormat: 'function?',
@@ -97,7 +97,7 @@ export function resolveConfig(
   init: EmbeddedEngineInit,
 ): Config {
   checkFactory('createEmbeddedEngine', [deps, DEPS], [init, INIT])
-  if (init.lanes) checkReleasedOptions('lanes', init.lanes, LANES)
+  if (init.lanes) checkReleasedOptions('lanes', init.lanes, LANES_INIT)
   const { slowMs = SLOW_MS, boot = readBootId(), reserveBytes = 0 } = init
   if (!(slowMs >= 100 && slowMs <= 600_000))
     throw new RangeError(`slowMs must be in 100..600000, got ${slowMs}`)

@@ -1,5 +1,6 @@
-/** The types of the native addon. */
+/** The types of the native addon, and its loader. */
 import type { Account } from '../core/owner/delegation.ts'
+import { prebuildPath } from '../prebuilds.ts'
 
 /** The terms of a delegation, as the native thread takes them. */
 export interface NativeTerms {
@@ -95,4 +96,20 @@ export interface StorageAddon {
   /** Throws if io_uring cannot be used. */
   probe(): void
   readonly NativeLoop: new (onTold: () => void) => NativeLoop
+}
+
+/** Loads the addon, or returns why it cannot be used. */
+export function loadAddon(): StorageAddon | string {
+  const module = { exports: {} as StorageAddon }
+  try {
+    process.dlopen(module, prebuildPath('storage.node'))
+  } catch (error) {
+    return `the addon does not load: ${(error as Error).message}`
+  }
+  try {
+    module.exports.probe()
+    return module.exports
+  } catch (error) {
+    return `io_uring is not available: ${(error as Error).message}`
+  }
 }

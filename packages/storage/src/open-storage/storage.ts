@@ -10,7 +10,7 @@ import {
   warnOnce,
 } from '@mycelium/interface/arguments'
 import { pause, unlessAborted } from '@mycelium/interface/system'
-import { CHANNELS, LANES, LEASES } from '../argument-shapes.ts'
+import { CHANNEL_PROVIDER_METHODS, LANES_INIT, LEASE_PROVIDER_METHODS } from '../argument-shapes.ts'
 import { blockKeyOf } from '../cipher.ts'
 import { RETRY_MS, TTL_MS } from '../constants.ts'
 import { createEmbeddedEngine, type EmbeddedEngine, Engine } from '../embedded/embedded-engine.ts'
@@ -60,8 +60,12 @@ const PASSING: ReadonlySet<string> = new Set([
 export async function openStorage(options: StorageOptions): Promise<Storage> {
   checkOptions('openStorage', options, OPTIONS)
   const { directory, cluster, slowMs, lanes, logger, signal } = options
-  checkFields('cluster', cluster, { members: 'strings', channels: CHANNELS, leases: LEASES })
-  if (lanes) checkOptions('lanes', lanes, LANES)
+  checkFields('cluster', cluster, {
+    members: 'strings',
+    channels: CHANNEL_PROVIDER_METHODS,
+    leases: LEASE_PROVIDER_METHODS,
+  })
+  if (lanes) checkOptions('lanes', lanes, LANES_INIT)
   const { self, channels, leases, clock } = cluster
   const folder = join(directory, 'volumes')
   const engine = createEmbeddedEngine(

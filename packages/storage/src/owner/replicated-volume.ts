@@ -18,7 +18,13 @@ import {
   checkType,
   type Shape,
 } from '@mycelium/interface/arguments'
-import { REPLICA_OPTIONS, SNAPSHOT } from '../argument-shapes.ts'
+import {
+  REPLICA_OPTIONS,
+  type ReplicaOptions,
+  type SnapshotDisk,
+  VOLUME_SNAPSHOT,
+  type VolumeSnapshot,
+} from '../snapshots/types.ts'
 import { blockKeyOf, decrypt, encrypt } from '../cipher.ts'
 import { BLOCK_BYTES, PIECE_BYTES, ZEROES_BYTES } from '../constants.ts'
 import { partsOf } from '../core/messages.ts'
@@ -28,7 +34,6 @@ import { checkNodes, checkSize, isInSync, type Renamed, type VolumeRecord } from
 import { StorageBusyError, StorageSnapshotError } from '../errors.ts'
 import { checkSnapshotId } from '../snapshots/engine-snapshots.ts'
 import type { SnapshotScrub } from '../snapshots/scrub-snapshots.ts'
-import type { ReplicaOptions, SnapshotDisk, VolumeSnapshot } from '../snapshots/types.ts'
 import { writeBack } from '../snapshots/write-back.ts'
 
 export interface MoveOptions extends AbortOptions {
@@ -280,7 +285,7 @@ export class OwnedVolume<Driver extends VolumeDriver> implements ReplicatedVolum
   }
 
   async rollBack(...[target, options]: Parameters<ReplicatedVolume['rollBack']>): Promise<void> {
-    checkFields('snapshot', target, SNAPSHOT)
+    checkFields('snapshot', target, VOLUME_SNAPSHOT)
     checkReleasedOptions('volume.rollBack', options, { ...REPLICA_OPTIONS, undo: 'string?' })
     const abortable = abortableOf(options)
     await this.#change(abortable, async (ask) => {

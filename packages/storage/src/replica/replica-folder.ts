@@ -24,10 +24,9 @@ import {
 } from '@mycelium/volume'
 import { CHUNK_BYTES, readChunk, sumOfChunk } from '../chunks.ts'
 import { abandonedIn } from '../core/accept-loss.ts'
-import type { CopyHeader, DiskOperation, DiskResult } from '../core/replica.ts'
-import { REGION_BYTES } from '../core/disk-history/disk-history.ts'
+import type { DiskOperation, DiskResult, ReplicaHeader } from '../core/replica.ts'
+import { type DiskWrite, REGION_BYTES } from '../core/disk-history/disk-history.ts'
 import { DiskMap } from '../core/disk-history/disk-map.ts'
-import type { DiskWrite } from '../core/disk-history/disk-write.ts'
 import { DAMAGED, DONE, faultOf, type Hello, partsOf, type Range } from '../core/messages.ts'
 import { encodeJson, newUid } from '../core/record.ts'
 import { StorageClosedError, StorageFormatError } from '../errors.ts'
@@ -39,7 +38,7 @@ import { isDiskFull, type Reserve } from './reserve.ts'
 /** Opens the block store of a replica, as `openSnapshotVolume` does. It need not have snapshots. */
 export type OpenBlocks = (folder: string, options: FileVolumeOptions) => Promise<BlockVolume>
 
-export interface CopyFolderDeps {
+export interface ReplicaFolderDeps {
   readonly random: Random
   readonly openBlocks: OpenBlocks
   readonly snapshotFormat?: () => 1 | 2
@@ -74,8 +73,8 @@ const writer = { epoch: 1n }
 /**
  * Executes the disk operations of a replica's core, which never issues conflicting ones at once.
  */
-export class CopyFolder {
-  readonly #deps: CopyFolderDeps
+export class ReplicaFolder {
+  readonly #deps: ReplicaFolderDeps
   readonly #folder: string
   readonly #headerPath: string
   readonly #marksPaths: readonly string[]
@@ -87,7 +86,7 @@ export class CopyFolder {
   /** Opening and closing take turns, because readers of snapshots do both besides the core. */
   #turn: Promise<unknown> = Promise.resolve()
 
-  constructor(deps: CopyFolderDeps, folder: string) {
+  constructor(deps: ReplicaFolderDeps, folder: string) {
     this.#deps = deps
     this.#folder = folder
     this.#headerPath = join(folder, HEADER_FILE)
@@ -273,7 +272,7 @@ export class CopyFolder {
     }
   }
 
-  async #save(header: CopyHeader): Promise<void> {
+  async #save(header: ReplicaHeader): Promise<void> {
     const fields = { version: VERSION, ...header, promised: String(header.promised) }
     await replaceFile(this.#headerPath, encodeJson(fields))
   }
@@ -333,16 +332,16 @@ export async function setAside(folder: string, disk: string): Promise<void> {
 }
 
 /** Reads `copy.json`. Returns undefined if the directory holds no replica. */
-async function readCopyHeader(folder: string): Promise<CopyHeader | undefined> {
+async function readCopyHeader(folder: string): Promise<ReplicaHeader | undefined> {
   const path = join(folder, HEADER_FILE)
   const bytes = await readPrivateFile(path, HEADER_BYTES_MAX)
   return bytes && decodeHeader(path, bytes)
 }
 
 /** Reads the header, and checks that the replica has its files, and that none was cut short. */
-export async function inspectCopy(
+export async function inspectReplica(
   folder: string,
-): Promise<(CopyHeader & { readonly isComplete: boolean }) | undefined> {
+): Promise<(ReplicaHeader & { readonly isComplete: boolean }) | undefined> {
   const header = await readCopyHeader(folder)
   if (header === undefined) return undefined
   const names = await readdir(folder)
@@ -351,11 +350,11 @@ export async function inspectCopy(
 }
 
 async function mayHaveSnapshots(folder: string): Promise<boolean> {
-  if ((await inspectCopy(folder))?.isComplete !== true) return false
+  if ((await inspectReplica(folder))?.isComplete !== true) return false
   return (await readdir(folder)).includes(SNAPSHOTS_FOLDER)
 }
 
-function decodeHeader(path: string, bytes: Buffer): CopyHeader {
+function decodeHeader(path: string, bytes: Buffer): ReplicaHeader {
   try {
     const { version, disk, promised, failedBoot, mayBeAhead } = JSON.parse(
       bytes.toString(),

@@ -1,16 +1,16 @@
 import { join } from 'node:path'
 import type { Clock } from '@mycelium/interface'
 import { Alarm } from '../alarm.ts'
-import { CopyFolder, type CopyFolderDeps, inspectCopy } from './replica-folder.ts'
+import { inspectReplica, ReplicaFolder, type ReplicaFolderDeps } from './replica-folder.ts'
 import { abandonedIn } from '../core/accept-loss.ts'
-import { Copy, type CopyInput } from '../core/replica.ts'
+import { ReplicaCore, type ReplicaInput } from '../core/replica.ts'
 import { REGION_BYTES } from '../core/disk-history/disk-history.ts'
 import { isSnapshotRequest } from '../core/messages.ts'
 import type { LocalReplica } from '../core/placement/repair-plan.ts'
 import { askOnce, type Line, type LineListener } from '../data-path.ts'
 import { serveSnapshots } from './serve-snapshots.ts'
 
-export interface ReplicaHostDeps extends CopyFolderDeps {
+export interface ReplicaHostDeps extends ReplicaFolderDeps {
   readonly clock: Clock
   /** Called when an owner asks for the replica `disk` and the directory `name` does not hold it. */
   readonly onMissing: (name: string, disk: string) => void
@@ -23,8 +23,8 @@ export interface ReplicaHostInit {
 
 interface Kept {
   readonly name: string
-  readonly core: Copy
-  readonly files: CopyFolder
+  readonly core: ReplicaCore
+  readonly files: ReplicaFolder
   readonly alarm: Alarm
   readonly sessions: Map<number, LineListener>
   /** The number of running operations that bypass the core, which are those on snapshots. */
@@ -50,8 +50,8 @@ export class ReplicaHost {
   connect(name: string, { onReply, onLost }: LineListener): Line {
     const kept: Kept = this.#kept.get(name) ?? {
       name,
-      core: new Copy(this.#init.boot, REGION_BYTES),
-      files: new CopyFolder(this.#deps, join(this.#init.folder, name)),
+      core: new ReplicaCore(this.#init.boot, REGION_BYTES),
+      files: new ReplicaFolder(this.#deps, join(this.#init.folder, name)),
       alarm: new Alarm(this.#deps.clock, () => this.#step(kept, { type: 'tick' })),
       sessions: new Map(),
       bypassing: 0,
@@ -93,7 +93,7 @@ export class ReplicaHost {
   }
 
   async inspect(name: string): Promise<LocalReplica> {
-    const found = await inspectCopy(join(this.#init.folder, name))
+    const found = await inspectReplica(join(this.#init.folder, name))
     const isConnected = this.#kept.get(name)?.files.openDisk !== undefined
     return { disk: found?.isComplete ? found.disk : undefined, isConnected }
   }
@@ -102,7 +102,7 @@ export class ReplicaHost {
   async discardBroken(name: string, signal: AbortSignal): Promise<void> {
     const kept = this.#kept.get(name)
     const openDisk = kept?.files.openDisk
-    const found = await inspectCopy(join(this.#init.folder, name))
+    const found = await inspectReplica(join(this.#init.folder, name))
     const isIntact = found?.isComplete === true && found.disk === openDisk
     if (kept && openDisk !== undefined && openDisk === kept.files.openDisk && !isIntact) {
       for (const [session, { onLost }] of [...kept.sessions]) {
@@ -120,7 +120,7 @@ export class ReplicaHost {
     while (this.#working.size > 0) await Promise.all(this.#working)
   }
 
-  #step(kept: Kept, input: CopyInput): void {
+  #step(kept: Kept, input: ReplicaInput): void {
     const { core, sessions } = kept
     for (const effect of core.step(input, this.#deps.clock.now())) {
       const { id } = effect

@@ -2,7 +2,7 @@
 import { type Logger, VolumeClosedError, VolumeCorruptError } from '@mycelium/interface'
 import { SnapshotNotFoundError, type SnapshotVolume } from '@mycelium/volume'
 import { CHUNK_BYTES } from '../chunks.ts'
-import type { CopyFolder } from './replica-folder.ts'
+import type { ReplicaFolder } from './replica-folder.ts'
 import { DONE, faultOf, type Range, type Reply, type SnapshotRequest } from '../core/messages.ts'
 
 /** How often a request is tried while owners that come and go close the files under it. */
@@ -10,7 +10,7 @@ const TRIES_MAX = 4
 
 /** Executes a request. It never rejects, and returns errors as faults. */
 export async function serveSnapshots(
-  files: CopyFolder,
+  files: ReplicaFolder,
   request: SnapshotRequest,
   logger: Logger | undefined,
 ): Promise<Reply> {

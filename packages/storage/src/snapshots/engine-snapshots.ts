@@ -1,7 +1,13 @@
 import type { AbortOptions, Clock, NodeId } from '@mycelium/interface'
 import { checkFields, checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { withTimeout } from '@mycelium/interface/system'
-import { REPLICA_OPTIONS, SNAPSHOT } from '../argument-shapes.ts'
+import {
+  REPLICA_OPTIONS,
+  type ReplicaOptions,
+  type ReplicaSnapshots,
+  VOLUME_SNAPSHOT,
+  type VolumeSnapshot,
+} from './types.ts'
 import { blockKeyOf } from '../cipher.ts'
 import { isFault, type Reply, type SnapshotRequest } from '../core/messages.ts'
 import type { VolumeRecord } from '../core/record.ts'
@@ -11,7 +17,6 @@ import { WORD } from '../wire.ts'
 import { ReplicaClient } from './replica-client.ts'
 import { scrubSnapshots, type SnapshotScrub } from './scrub-snapshots.ts'
 import { SnapshotReader } from './snapshot-reader.ts'
-import type { ReplicaOptions, ReplicaSnapshots, VolumeSnapshot } from './types.ts'
 
 /** How long a replica may take for a read, in units of `slowMs`. Comparing tables takes longest. */
 const READ_PATIENCE = 4
@@ -63,7 +68,7 @@ export class EngineSnapshots implements ReplicaSnapshots<SnapshotReader> {
   async open(
     ...[id, snapshot, options]: Parameters<ReplicaSnapshots['open']>
   ): Promise<SnapshotReader> {
-    checkFields('snapshot', snapshot, SNAPSHOT)
+    checkFields('snapshot', snapshot, VOLUME_SNAPSHOT)
     checkReleasedOptions('snapshots.open', options, { ...REPLICA_OPTIONS, key: 'bytes?' })
     return await this.#deps.withRecord(id, options, async (record) =>
       this.read({ id, record }, snapshot, options, blockKeyOf(id, record, options?.key)),

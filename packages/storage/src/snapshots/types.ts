@@ -1,5 +1,6 @@
 /** The snapshot API of the embedded engine. */
 import type { AbortOptions, BlockVolume, NodeId } from '@mycelium/interface'
+import { ABORT_OPTIONS, type Shape } from '@mycelium/interface/arguments'
 import type { Range } from '../core/messages.ts'
 
 /** What identifies a snapshot of a volume. The engine stores no list, so its taker keeps this. */
@@ -49,3 +50,7 @@ export interface ReplicaSnapshots<Disk extends SnapshotDisk = SnapshotDisk> {
    */
   remove(id: string, snapshot: string, options?: ReplicaOptions): Promise<void>
 }
+
+/** The types of the fields of these arguments, which are checked at run time. */
+export const VOLUME_SNAPSHOT: Shape<VolumeSnapshot> = { id: 'string', sizeBytes: 'number' }
+export const REPLICA_OPTIONS: Shape<ReplicaOptions> = { ...ABORT_OPTIONS, on: 'strings?' }

@@ -6,7 +6,7 @@ import { LaneFindings } from '../../src/component/health/lane-findings.ts'
 function viewWith(relayed: string): ReturnType<typeof describeVolume> {
   const peers = ['b', 'c'].map((peer) => ({ peer, isRelayed: peer === relayed }))
   using lanes = new LaneFindings({ fabric: { peers } } as never, 0)
-  const copies = ['a', 'b'].map((node) => ({ node, state: 'in-sync', finding: 'present' }))
+  const copies = ['a', 'b'].map((node) => ({ node, state: 'in-sync', presence: 'present' }))
   const record = { sizeBytes: 4_096, copiesMin: 1, copies }
   return describeVolume(
     { name: 'web', id: '0'.repeat(16), copies: 2, dataClass: 'standard' } as never,

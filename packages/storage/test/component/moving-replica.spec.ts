@@ -5,7 +5,7 @@ import { volumeDuties } from '../../src/component/placement/drain.ts'
 
 function viewOf(states: Readonly<Record<string, string>>): ReturnType<typeof describeVolume> {
   const copies = Object.entries(states).map(([node, state]) => ({
-    ...{ node, state, isLeaving: node === 'b', finding: 'present' },
+    ...{ node, state, isLeaving: node === 'b', presence: 'present' },
   }))
   const record = { sizeBytes: 4_096, copiesMin: 1, copies }
   return describeVolume(

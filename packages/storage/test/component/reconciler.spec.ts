@@ -4,12 +4,12 @@ import { unlessAborted } from '@mycelium/interface/system'
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, test } from 'vitest'
 import * as z from 'zod'
-import type { VolumeJob, PeerRequest } from '../../src/component/peer-rpc.ts'
+import type { PeerRequest, VolumeJob } from '../../src/component/peer-rpc.ts'
 import type { VolumeDefinition } from '../../src/component/definitions/definition.ts'
-import type { HandlersDeps } from '../../src/component/deps.ts'
+import type { VolumeDeps } from '../../src/component/deps.ts'
 import { ReplicaChecks, SILENT_MS } from '../../src/component/peers/replica-checks.ts'
 import { VOLUMES_SHAPE } from '../../src/component/settings.ts'
-import { IDLE_MS, REFILLED_MS, Reconciler, UNMONITORED_MS } from '../../src/component/reconciler.ts'
+import { IDLE_MS, Reconciler, REFILLED_MS, UNMONITORED_MS } from '../../src/component/reconciler.ts'
 import type { CopyState, VolumeRecord } from '../../src/core/record.ts'
 
 const NODES = [...'abc'] as NodeId[]
@@ -76,7 +76,7 @@ class Scene implements AsyncDisposable {
         },
       },
       members: this.#members(self),
-    } as unknown as HandlersDeps
+    } as unknown as VolumeDeps
     const volume = { name: 'web', id: 'web', copies: 2, dataClass: 'standard', on: [], allow: [] }
     this.replicas = new ReplicaChecks(deps)
     this.reconciler = new Reconciler({ ...deps, replicas: this.replicas }, CONFIG, {

@@ -4,12 +4,15 @@ import { join } from 'node:path'
 import { createSystemRandom } from '@mycelium/interface/system'
 import { openFileVolume } from '@mycelium/volume'
 import { expect, it, onTestFinished } from 'vitest'
-import { CopyFolder } from '../../src/replica/replica-folder.ts'
+import { ReplicaFolder } from '../../src/replica/replica-folder.ts'
 
 it('keeps its dirty-region marks when their two files are wiped one after the other', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'copy-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
-  const copy = new CopyFolder({ random: createSystemRandom(), openBlocks: openFileVolume }, folder)
+  const copy = new ReplicaFolder(
+    { random: createSystemRandom(), openBlocks: openFileVolume },
+    folder,
+  )
   const open = () => copy.perform({ type: 'open', sizeBytes: 2 ** 26 })
   await open()
   await copy.perform({ type: 'mark', regions: [1, 9] })
@@ -27,8 +30,8 @@ it('reopens its files when another replica directory has replaced them', async (
   const deps = { random: createSystemRandom(), openBlocks: openFileVolume }
   const range = { offset: 0, length: 4096 }
   const bytes = new Uint8Array(range.length).fill(7)
-  const late = new CopyFolder(deps, join(root, 'late'))
-  const files = new CopyFolder(deps, join(root, 'copy'))
+  const late = new ReplicaFolder(deps, join(root, 'late'))
+  const files = new ReplicaFolder(deps, join(root, 'copy'))
   for (const one of [late, files]) await one.perform({ type: 'open', sizeBytes: range.length })
   await late.perform({ type: 'write', ...range, bytes })
   await late.perform({ type: 'close' })
@@ -44,7 +47,7 @@ it('sets abandoned files aside, but not for an owner that it has fenced', async 
   const root = mkdtempSync(join(tmpdir(), 'copy-'))
   onTestFinished(() => rmSync(root, { recursive: true }))
   const deps = { random: createSystemRandom(), openBlocks: openFileVolume }
-  const files = new CopyFolder(deps, join(root, 'copy'))
+  const files = new ReplicaFolder(deps, join(root, 'copy'))
   const [sizeBytes, disk] = [4096, 'a'.repeat(32)]
   await files.perform({ type: 'open', sizeBytes })
   await files.perform({ type: 'save', header: { disk, promised: 2n, failedBoot: '' } })

@@ -22,19 +22,19 @@ export class GuardedChannels implements BulkChannelProvider {
   /** Closes the channels of nodes that have lost access. */
   review(): void {
     for (const channel of this.#admitted) {
-      if (channel.state === 'closed' || !this.#judge(channel)) this.#admitted.delete(channel)
+      if (channel.state === 'closed' || !this.#keepOrAbort(channel)) this.#admitted.delete(channel)
     }
   }
 
   async *#admit(incoming: AsyncIterable<BulkChannel>): AsyncIterable<BulkChannel> {
     for await (const channel of incoming) {
-      if (!this.#judge(channel)) continue
+      if (!this.#keepOrAbort(channel)) continue
       this.#admitted.add(channel)
       yield channel
     }
   }
 
-  #judge(channel: BulkChannel): boolean {
+  #keepOrAbort(channel: BulkChannel): boolean {
     const [, id = ''] = /\/([\w-]+)[.][0-9a-f]+$/.exec(channel.purpose) ?? []
     if (this.mayOpen(channel.remote, id)) return true
     channel.abort(new Error('this node may not open the volume'))

@@ -15,7 +15,7 @@ import { takenSnapshots } from '../../core/snapshot-list.ts'
 import { findVolume, holdVolume, refuseUnfilled } from '../preconditions.ts'
 import type { EngineName } from '../commands.ts'
 import { type VolumeDefinition, withVersion } from '../definitions/definition.ts'
-import type { HandlersDeps } from '../deps.ts'
+import type { VolumeDeps } from '../deps.ts'
 import { placeFirstReplicas } from '../placement/first-replicas.ts'
 import { openVolumeKey, VOLUME_KEY } from '../definitions/secret.ts'
 import { refuseSecondChange } from '../snapshots/rollback.ts'
@@ -31,7 +31,7 @@ const STUCK_MS_MAX = 30_000
 
 /** Starts or resumes a move. If the volume has that engine already, it cancels its move. */
 export async function changeEngine(
-  deps: HandlersDeps,
+  deps: VolumeDeps,
   name: string,
   engine: EngineName,
   signal: AbortSignal,
@@ -52,7 +52,7 @@ export async function changeEngine(
 }
 
 /** Erases what moves have left, if this is the first full node that can. */
-export async function eraseAllUnused(deps: HandlersDeps): Promise<void> {
+export async function eraseAllUnused(deps: VolumeDeps): Promise<void> {
   const { self, ceph, definitions, members, stopped } = deps
   for (const volume of definitions.all.filter(({ unusedId }) => unusedId !== undefined)) {
     const able = members.maintainers.filter((node) => ceph.nodes.includes(node))
@@ -62,7 +62,7 @@ export async function eraseAllUnused(deps: HandlersDeps): Promise<void> {
 }
 
 async function eraseUnused(
-  { holders, definitions }: HandlersDeps,
+  { holders, definitions }: VolumeDeps,
   volume: VolumeDefinition,
   signal: AbortSignal,
 ): Promise<void> {
@@ -72,7 +72,7 @@ async function eraseUnused(
 }
 
 async function moveVolume(
-  deps: HandlersDeps,
+  deps: VolumeDeps,
   name: string,
   engine: EngineName,
   signal: AbortSignal,
@@ -130,7 +130,7 @@ async function moveVolume(
  * @throws {NotReadyError} too few of them work
  */
 async function awaitReplicas(
-  { clock, holders, members }: HandlersDeps,
+  { clock, holders, members }: VolumeDeps,
   { id, name }: VolumeDefinition,
   { least, isOpen }: { readonly least: number; readonly isOpen: boolean },
   signal: AbortSignal,
@@ -152,7 +152,7 @@ async function awaitReplicas(
 }
 
 async function refuseUnmovable(
-  deps: HandlersDeps,
+  deps: VolumeDeps,
   volume: VolumeDefinition,
   record: VolumeRecord,
   signal: AbortSignal,
@@ -177,7 +177,7 @@ async function refuseUnmovable(
 }
 
 async function begin(
-  { clock, definitions }: HandlersDeps,
+  { clock, definitions }: VolumeDeps,
   volume: VolumeDefinition,
   move: Move,
   signal: AbortSignal,

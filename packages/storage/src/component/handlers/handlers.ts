@@ -14,20 +14,20 @@ import type { ScrubResult } from '../../core/owner/owner-state.ts'
 import { copyOn, isInSync, type VolumeRecord } from '../../core/record.ts'
 import { StorageExistsError, StorageNotFoundError, StorageWritesLostError } from '../../errors.ts'
 import {
-  asAuthority,
   findVolume,
   holdVolume,
   refuseMoving,
   refuseUnfilled,
+  requireFullNode,
   signalOf,
 } from '../preconditions.ts'
 import { type EngineName, scrubResult, VOLUME_COMMANDS, type VolumeView } from '../commands.ts'
 import { idsOf, type VolumeDefinition, withRules } from '../definitions/definition.ts'
-import type { HandlersDeps } from '../deps.ts'
+import type { VolumeDeps } from '../deps.ts'
 import { describeVolume } from '../describe.ts'
 import { changeEngine } from './engine-move.ts'
 import { placeFirstReplicas } from '../placement/first-replicas.ts'
-import { promoteStaleReplica, lostWith } from '../replicas/losses.ts'
+import { lostWith, promoteStaleReplica } from '../replicas/losses.ts'
 import { openVolumeKey, VOLUME_KEY } from '../definitions/secret.ts'
 import { renderSize } from '../sizes.ts'
 import { afterRollback, refuseRewriting } from '../snapshots/rollback.ts'
@@ -56,14 +56,14 @@ interface Content {
 
 /** Implements the volume commands, for users and for other components. */
 export class Handlers implements Volumes {
-  readonly #deps: HandlersDeps
+  readonly #deps: VolumeDeps
 
-  constructor(deps: HandlersDeps) {
+  constructor(deps: VolumeDeps) {
     this.#deps = deps
   }
 
   async create(given: NewVolume, options?: AbortOptions): Promise<VolumeView> {
-    const signal = asAuthority(this.#deps, options)
+    const signal = requireFullNode(this.#deps, options)
     return await this.#viewOfNew(await this.#create(given, undefined, signal), signal)
   }
 
@@ -72,7 +72,7 @@ export class Handlers implements Volumes {
     ...[given, fill, options]: Parameters<VolumesOfNode['createVolumeFrom']>
   ): Promise<VolumeView> {
     const content = { fill, resumption: options?.resumption }
-    const signal = asAuthority(this.#deps, options)
+    const signal = requireFullNode(this.#deps, options)
     const found = (await this.#deps.definitions.list({ signal })).find(
       ({ name }) => name === given.name,
     )
@@ -83,7 +83,7 @@ export class Handlers implements Volumes {
     if (found?.isFilling && found.fillId !== undefined && found.fillId === content.resumption?.id) {
       await this.#fill(found, content, signal).catch((error: unknown) => {
         refuseLive(error)
-        return this.#giveUp(found, content, error)
+        return this.#abandon(found, content, error)
       })
       return await this.#viewOfNew(
         await this.#deps.definitions.find(found.name, { signal }),
@@ -109,7 +109,7 @@ export class Handlers implements Volumes {
     const { name, sizeBytes, copiesMin, dataClass, on = [], allow = [] } = input
     const needed = input.copies ?? Math.max(copiesMin, members.copiesLeast)
     const { copies = Math.max(COPIES_DEFAULT, needed) } = input
-    this.#check(input, copiesMin)
+    this.#checkReplicaOptions(input, copiesMin)
     if ((await definitions.list({ signal })).length >= VOLUMES_MAX) {
       throw new NotReadyError(`a network has at most ${VOLUMES_MAX} volumes`, { fix: 'delete one' })
     }
@@ -130,13 +130,13 @@ export class Handlers implements Volumes {
       if (await definitions.wasDeleted(id, { signal })) throw new StorageNotFoundError(name)
       if (content) await this.#fill(volume, content, signal)
     } catch (error) {
-      await this.#giveUp(volume, content, error)
+      await this.#abandon(volume, content, error)
     }
     return volume
   }
 
   /** Removes a partly created volume, unless another attempt will continue with it, and throws. */
-  async #giveUp(
+  async #abandon(
     volume: VolumeDefinition,
     content: Content | undefined,
     error: unknown,
@@ -182,10 +182,10 @@ export class Handlers implements Volumes {
 
   async change(name: string, change: VolumeChange, options?: AbortOptions): Promise<void> {
     const { definitions, members } = this.#deps
-    const signal = asAuthority(this.#deps, options)
+    const signal = requireFullNode(this.#deps, options)
     const input = VOLUME_COMMANDS['volume.change'].input.parse({ ...change, name })
     const { volume, record } = await findVolume(this.#deps, name, signal, { needsCopy: false })
-    this.#check(input, record.copiesMin)
+    this.#checkReplicaOptions(input, record.copiesMin)
     if (input.allow) await this.#refuseLockOut({ ...volume, allow: input.allow }, signal)
     const changed = (now: VolumeDefinition): VolumeDefinition => {
       const { copies = now.copies, on = now.on, allow = now.allow, rules = now.rules } = input
@@ -202,12 +202,12 @@ export class Handlers implements Volumes {
     { name, engine }: { readonly name: string; readonly engine: EngineName },
     options: AbortOptions,
   ): Promise<VolumeView> {
-    await changeEngine(this.#deps, name, engine, asAuthority(this.#deps, options))
+    await changeEngine(this.#deps, name, engine, requireFullNode(this.#deps, options))
     return await this.show(name, options)
   }
 
   async resize(name: string, sizeBytes: number, options: AbortOptions): Promise<VolumeView> {
-    const signal = asAuthority(this.#deps, options)
+    const signal = requireFullNode(this.#deps, options)
     const { volume, record } = await findVolume(this.#deps, name, signal)
     refuseMoving(volume)
     if (sizeBytes < record.sizeBytes) {
@@ -219,7 +219,7 @@ export class Handlers implements Volumes {
   }
 
   async scrub(name: string, options: AbortOptions): Promise<ScrubResult> {
-    const signal = asAuthority(this.#deps, options)
+    const signal = requireFullNode(this.#deps, options)
     const { volume } = await findVolume(this.#deps, name, signal)
     if (isOnCeph(volume.id))
       throw new UsageError(`volume ${name} is on Ceph, which scrubs its own data`)
@@ -235,7 +235,7 @@ export class Handlers implements Volumes {
     { name, from }: { readonly name: string; readonly from?: string | undefined },
     options: AbortOptions,
   ): Promise<ResultOf<(typeof VOLUME_COMMANDS)['volume.accept-loss']>> {
-    const signal = asAuthority(this.#deps, options)
+    const signal = requireFullNode(this.#deps, options)
     const { volume } = await findVolume(this.#deps, name, signal, { needsCopy: false })
     const { node, behind } = await promoteStaleReplica(this.#deps, { volume, from }, signal)
     this.#deps.logger.log('warn', 'a loss of writes was accepted', {
@@ -247,7 +247,7 @@ export class Handlers implements Volumes {
   }
 
   async remove(name: string, options?: AbortOptions): Promise<void> {
-    const signal = asAuthority(this.#deps, options)
+    const signal = requireFullNode(this.#deps, options)
     await this.#remove(await this.#deps.definitions.find(name, { signal }), signal)
   }
 
@@ -420,7 +420,7 @@ export class Handlers implements Volumes {
     return describeVolume(volume, { ...leaseState, ...use }, this.#deps, members.drainOf)
   }
 
-  #check({ copies, on = [], allow = [] }: VolumeChange, copiesMin: number): void {
+  #checkReplicaOptions({ copies, on = [], allow = [] }: VolumeChange, copiesMin: number): void {
     if (copies !== undefined && copies < copiesMin) {
       throw new UsageError(
         `writes need ${copiesMin} replicas, so the volume cannot have only ${copies}`,

@@ -1,18 +1,32 @@
 import { codeOf, ConflictError, NotReadyError } from '@mycelium/component'
-import type { Clock, FencingLease, FencingLeases, NodeId } from '@mycelium/interface'
+import type { Clock, FencingLease, FencingLeases, LeaseView, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import type { VolumeEngine } from '../../volume-engine.ts'
 import { leaseNameOf } from '../../leases/volume-leases.ts'
 import type { PeerResponse, PeerRpc, VolumeJob } from '../peer-rpc.ts'
 import type { VolumeDefinition } from '../definitions/definition.ts'
 import type { VolumeStore } from '../store.ts'
-import { type LeaseState, leaseStateOf } from './lease-state.ts'
+import { decodeRecord, type VolumeRecord } from '../../core/record.ts'
 import type { AttachOptions } from '../volumes.ts'
 
 /** The delay before a holder is asked again. */
 export const AGAIN_MS = 500
 /** How long to wait for a holder. It exceeds every lease TTL, so a holder that remains is alive. */
 export const PATIENCE_MS = 70_000
+
+/** The state of a volume's lease, with its record decoded. */
+export interface LeaseState {
+  /** The record, which is absent while the volume is being created or deleted. */
+  readonly record: VolumeRecord | undefined
+  readonly holder: NodeId | undefined
+  readonly version: bigint
+}
+
+export const leaseStateOf = ({ record, holder, version }: LeaseView): LeaseState => ({
+  version,
+  record: record.length === 0 ? undefined : decodeRecord(record),
+  holder,
+})
 
 interface LeaseHolderClientDeps {
   readonly self: NodeId

@@ -17,7 +17,7 @@ import {
 } from '@mycelium/component'
 import { lockFolder, openPrivateFolder } from '@mycelium/disk'
 import { findProgram } from '@mycelium/interface/system'
-import { FUSE_PROGRAM } from '../../fuse-program.ts'
+import { prebuildPath } from '../../prebuilds.ts'
 import { execute, type VOLUME_COMMANDS } from '../commands.ts'
 import { renderSize } from '../sizes.ts'
 import { FILE_SYSTEM_BYTES_MIN, type Preparation, prepareFileSystem } from './file-system.ts'
@@ -161,7 +161,8 @@ async function chooseWay(as: MountInit['as']): Promise<Way> {
 }
 
 /** Our own FUSE server needs root, and is not built for every architecture. */
-const needsNbdfuse = (way: Way): boolean => way !== 'loop' || !existsSync(FUSE_PROGRAM)
+const needsNbdfuse = (way: Way): boolean =>
+  way !== 'loop' || !existsSync(prebuildPath('mycelium-fuse'))
 
 async function checkEmpty(folder: string): Promise<void> {
   if (!existsSync(folder)) return
@@ -215,7 +216,7 @@ async function makeDisk(
   await mkdir(files.fuse)
   const words = needsNbdfuse(way)
     ? [requireProgram('nbdfuse'), files.disk, '--unix', files.socket]
-    : [FUSE_PROGRAM, files.fuse, files.socket, socket]
+    : [prebuildPath('mycelium-fuse'), files.fuse, files.socket, socket]
   await leaveRunning(words, { ...files, signal, isReady: () => existsSync(files.disk) })
   if (way === 'fuse2fs') return files.disk
   // Without direct I/O, a loop device passes on one request at a time, and data is cached twice.

@@ -1,6 +1,10 @@
 import type { Clock, NodeId } from '@mycelium/interface'
 import { pause, within } from '@mycelium/interface/system'
-import { type CheckedRecord, type CopyPresence, withFindings } from '../../core/replica-presence.ts'
+import {
+  type CheckedRecord,
+  type ReplicaPresence,
+  withPresence,
+} from '../../core/replica-presence.ts'
 import { copyOn, type CopyRecord, isInSync, type VolumeRecord } from '../../core/record.ts'
 import { copyName } from '../../data-path.ts'
 import type { PeerRpc } from '../peer-rpc.ts'
@@ -27,7 +31,7 @@ interface ReplicaChecksDeps {
 
 interface Result {
   readonly disk: string
-  readonly finding: CopyPresence
+  readonly presence: ReplicaPresence
   readonly askedAt: number
   readonly failingSince?: number
 }
@@ -59,13 +63,13 @@ export class ReplicaChecks {
 
   /** Adds the last findings to a record, without asking anybody. */
   checked({ id, record }: RecordedVolume): CheckedRecord {
-    return withFindings(record, (copy) => this.#findingOf(id, copy))
+    return withPresence(record, (copy) => this.#presenceOf(id, copy))
   }
 
   /** Like {@link checked} for a node that asks nobody: a reachable node has its replica. */
   assumed({ record }: RecordedVolume): CheckedRecord {
     const { members } = this.#deps
-    return withFindings(record, ({ node }) =>
+    return withPresence(record, ({ node }) =>
       members.isRemoved(node) ? 'removed' : members.isReached(node) ? 'present' : 'away',
     )
   }
@@ -81,15 +85,15 @@ export class ReplicaChecks {
     const since = clock.now()
     const done = new AbortController()
     const renewing = volumes.map((volume) => {
-      const copies = this.checked(volume).copies.filter(({ finding }) => finding !== 'silent')
+      const copies = this.checked(volume).copies.filter(({ presence }) => presence !== 'silent')
       return this.#renew({ ...volume, record: { ...volume.record, copies } }, since, signal)
     })
     void Promise.all(renewing).then(() => done.abort())
     await pause(REFRESH_MS, done.signal, clock)
     for (const results of this.#results.values()) {
       for (const [node, result] of results) {
-        if (result.finding === 'present' && result.askedAt < since)
-          results.set(node, { ...result, finding: 'unchecked' })
+        if (result.presence === 'present' && result.askedAt < since)
+          results.set(node, { ...result, presence: 'unchecked' })
       }
     }
   }
@@ -105,7 +109,7 @@ export class ReplicaChecks {
     silent = new Set<NodeId>(),
   ): Promise<void> {
     const asking = this.#askable(volume).map(async (copy) => {
-      if (this.#findingOf(volume.id, copy) === 'silent') return
+      if (this.#presenceOf(volume.id, copy) === 'silent') return
       if (silent.has(copy.node)) this.#note(volume.id, copy, this.#deps.clock.now(), undefined)
       else if ((await this.#ask(volume, copy, signal)) === undefined) silent.add(copy.node)
     })
@@ -134,7 +138,7 @@ export class ReplicaChecks {
     for (const [id, results] of this.#results) if (results.size === 0) this.#results.delete(id)
   }
 
-  #findingOf(id: string, { node, disk }: CopyRecord): CopyPresence {
+  #presenceOf(id: string, { node, disk }: CopyRecord): ReplicaPresence {
     const { members } = this.#deps
     if (members.isRemoved(node)) return 'removed'
     if (!members.isReached(node)) {
@@ -146,12 +150,13 @@ export class ReplicaChecks {
     // A replica that was never in sync has no files that could be missing.
     if (disk === '') return 'present'
     const result = this.#results.get(id)?.get(node)
-    return result?.disk === disk ? result.finding : 'unchecked'
+    return result?.disk === disk ? result.presence : 'unchecked'
   }
 
   #askable(volume: RecordedVolume): CopyRecord[] {
     return volume.record.copies.filter(
-      (copy) => copy.disk !== '' && !['away', 'removed'].includes(this.#findingOf(volume.id, copy)),
+      (copy) =>
+        copy.disk !== '' && !['away', 'removed'].includes(this.#presenceOf(volume.id, copy)),
     )
   }
 
@@ -162,7 +167,7 @@ export class ReplicaChecks {
       if (last?.disk === copy.disk && last.askedAt >= since) return
       const { askedAt, disks } = this.#inventoryOf(copy.node, since, signal)
       // An inventory may be a few seconds old, so it cannot show that a missing replica is back.
-      if ((await disks).has(copy.disk) && this.#findingOf(id, copy) !== 'missing')
+      if ((await disks).has(copy.disk) && this.#presenceOf(id, copy) !== 'missing')
         this.#note(id, copy, askedAt, 'present')
       else await this.#ask(volume, copy, signal)
     })
@@ -187,17 +192,17 @@ export class ReplicaChecks {
     { id, record }: RecordedVolume,
     copy: CopyRecord,
     signal: AbortSignal,
-  ): Promise<CopyPresence | undefined> {
+  ): Promise<ReplicaPresence | undefined> {
     const { rpc, clock } = this.#deps
     const askedAt = clock.now()
-    const finding = await rpc
+    const presence = await rpc
       .ask(copy.node, { type: 'copy', name: copyName(id, record) }, signal)
-      .then(({ disk }): CopyPresence => (disk === copy.disk ? 'present' : 'missing'))
+      .then(({ disk }): ReplicaPresence => (disk === copy.disk ? 'present' : 'missing'))
       .catch(() => undefined)
-    const isNews = finding === 'missing' && this.#findingOf(id, copy) !== 'missing'
+    const isNews = presence === 'missing' && this.#presenceOf(id, copy) !== 'missing'
     if (isNews && !(await this.#isStillRecorded(id, copy, signal))) return 'unchecked'
-    if (!signal.aborted) this.#note(id, copy, askedAt, finding)
-    return finding
+    if (!signal.aborted) this.#note(id, copy, askedAt, presence)
+    return presence
   }
 
   /** A replica that was moved, refilled or deleted since its record was read is not missing. */
@@ -210,15 +215,20 @@ export class ReplicaChecks {
     )
   }
 
-  #note(id: string, copy: CopyRecord, askedAt: number, finding: CopyPresence | undefined): void {
+  #note(
+    id: string,
+    copy: CopyRecord,
+    askedAt: number,
+    presence: ReplicaPresence | undefined,
+  ): void {
     const { node, disk } = copy
     const results = this.#results.getOrInsertComputed(id, () => new Map<NodeId, Result>())
     const last = results.get(node)
     // A later result may come from an inventory that is older than the loss.
-    if (last && last.askedAt > askedAt && finding !== 'missing') return
-    if (finding) return void results.set(node, { disk, askedAt, finding })
+    if (last && last.askedAt > askedAt && presence !== 'missing') return
+    if (presence) return void results.set(node, { disk, askedAt, presence })
     const failingSince = last?.failingSince ?? askedAt
     const isSilent = this.#deps.clock.now() - failingSince >= SILENT_MS
-    results.set(node, { disk, askedAt, failingSince, finding: isSilent ? 'silent' : 'unchecked' })
+    results.set(node, { disk, askedAt, failingSince, presence: isSilent ? 'silent' : 'unchecked' })
   }
 }

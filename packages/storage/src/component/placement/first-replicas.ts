@@ -4,13 +4,13 @@ import type { KnownNode } from '../../core/placement/plan-volume.ts'
 import { StoragePlacementError } from '../../errors.ts'
 import { findCandidates } from './candidates.ts'
 import type { VolumeDefinition } from '../definitions/definition.ts'
-import type { HandlersDeps } from '../deps.ts'
+import type { VolumeDeps } from '../deps.ts'
 import { renderSize } from '../sizes.ts'
 import { isOnCeph } from '../definitions/volume-id.ts'
 
 /** Chooses the nodes for the replicas of a new volume. A volume on Ceph needs none. */
 export async function placeFirstReplicas(
-  deps: HandlersDeps,
+  deps: VolumeDeps,
   volume: VolumeDefinition,
   { sizeBytes, needed }: { readonly sizeBytes: number; readonly needed: number },
   signal: AbortSignal,

@@ -13,9 +13,9 @@ import {
   type ReplicaShortfall,
 } from '../../core/placement/what-if.ts'
 import { StorageNotFoundError } from '../../errors.ts'
-import { asAuthority, signalOf } from '../preconditions.ts'
+import { requireFullNode, signalOf } from '../preconditions.ts'
 import type { VolumeDefinition } from '../definitions/definition.ts'
-import type { HandlersDeps } from '../deps.ts'
+import type { VolumeDeps } from '../deps.ts'
 import { guestNameOf } from '../definitions/guest-name.ts'
 import { PATIENCE_MS } from '../leases/lease-holder-client.ts'
 import { renderSize } from '../sizes.ts'
@@ -25,12 +25,12 @@ import { surveyVolumes, type VolumeSurvey } from './survey.ts'
 const POLL_INTERVAL_MS = 500
 const AGAIN = 'run mycelium rebalance again'
 
-export async function forecast(deps: HandlersDeps, options: AbortOptions): Promise<Forecast> {
+export async function forecast(deps: VolumeDeps, options: AbortOptions): Promise<Forecast> {
   const volumes = await surveyVolumes(deps, signalOf(deps, options))
   return { without: (gone) => forecastVolumes(volumes, gone, deps.members.trust).map(shortfallOf) }
 }
 
-export async function plan(deps: HandlersDeps, options: AbortOptions): Promise<MovePlan> {
+export async function plan(deps: VolumeDeps, options: AbortOptions): Promise<MovePlan> {
   const volumes = await surveyVolumes(deps, signalOf(deps, options))
   const { moves, stuck } = planReplicaMoves(volumes, deps.members.trust)
   return {
@@ -49,13 +49,9 @@ export async function plan(deps: HandlersDeps, options: AbortOptions): Promise<M
 }
 
 /** Moves a replica. The engine drops the former one only when all others are in sync. */
-export async function execute(
-  deps: HandlersDeps,
-  move: Move,
-  options: AbortOptions,
-): Promise<void> {
+export async function execute(deps: VolumeDeps, move: Move, options: AbortOptions): Promise<void> {
   const { name, from, to } = move
-  const signal = asAuthority(deps, options)
+  const signal = requireFullNode(deps, options)
   const volume = (await surveyVolumes(deps, signal)).find((one) => one.definition.name === name)
   if (volume === undefined) throw new StorageNotFoundError(name)
   const { definition, record, nodes } = volume
@@ -75,7 +71,7 @@ export async function execute(
  * recorded move over, so asking again would only interrupt that.
  */
 async function moveTo(
-  { clock, holders }: HandlersDeps,
+  { clock, holders }: VolumeDeps,
   volume: VolumeDefinition,
   nodes: readonly NodeId[],
   signal: AbortSignal,

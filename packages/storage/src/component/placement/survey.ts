@@ -7,7 +7,7 @@ import type { KnownNode } from '../../core/placement/plan-volume.ts'
 import { copyOn } from '../../core/record.ts'
 import type { SurveyedVolume } from '../../core/placement/what-if.ts'
 import type { VolumeDefinition } from '../definitions/definition.ts'
-import type { HandlersDeps } from '../deps.ts'
+import type { VolumeDeps } from '../deps.ts'
 import { guestNameOf } from '../definitions/guest-name.ts'
 
 export interface VolumeSurvey extends SurveyedVolume {
@@ -16,7 +16,7 @@ export interface VolumeSurvey extends SurveyedVolume {
 
 /** Returns the volumes that have replicas, in the order of their names, without test copies. */
 export async function surveyVolumes(
-  deps: HandlersDeps,
+  deps: VolumeDeps,
   signal: AbortSignal,
 ): Promise<VolumeSurvey[]> {
   const { definitions, holders, replicas, members } = deps
@@ -60,7 +60,7 @@ export async function surveyVolumes(
  * written. A node reports only the total, so all its replicas count as equally full.
  */
 async function measureNodes(
-  { members, rpc }: HandlersDeps,
+  { members, rpc }: VolumeDeps,
   records: readonly CheckedRecord[],
   signal: AbortSignal,
 ): Promise<{ measured: KnownNode[]; writtenShares: Map<NodeId, number> }> {

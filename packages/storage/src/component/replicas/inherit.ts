@@ -4,7 +4,7 @@ import { within } from '@mycelium/interface/system'
 import { copyOn, encodeRecord, type VolumeRecord } from '../../core/record.ts'
 import { giveUp } from '../../leases/volume-leases.ts'
 import { idsOf, type VolumeDefinition } from '../definitions/definition.ts'
-import type { HandlersDeps } from '../deps.ts'
+import type { VolumeDeps } from '../deps.ts'
 import { MAINTENANCE_TTL_MS } from '../leases/open-volumes.ts'
 
 /** How long an owner gets to record the move. It goes on with a recorded move by itself. */
@@ -12,7 +12,7 @@ const RECORD_MS = 2_000
 
 /** Returns what it still waits for. Each volume takes one write of its record. */
 export async function inheritReplicas(
-  deps: HandlersDeps,
+  deps: VolumeDeps,
   former: NodeId,
   signal: AbortSignal,
 ): Promise<string[]> {
@@ -27,7 +27,7 @@ export async function inheritReplicas(
 
 /** Returns true once the record needs no change. */
 async function inherit(
-  deps: HandlersDeps,
+  deps: VolumeDeps,
   volume: VolumeDefinition,
   former: NodeId,
   signal: AbortSignal,
@@ -61,7 +61,7 @@ function renamed(record: VolumeRecord, former: NodeId, self: NodeId): VolumeReco
 }
 
 async function rename(
-  { self, engine }: HandlersDeps,
+  { self, engine }: VolumeDeps,
   id: string,
   former: NodeId,
   signal: AbortSignal,

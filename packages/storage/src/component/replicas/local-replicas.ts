@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Clock, UnixMs } from '@mycelium/interface'
 import { unlessAborted, within } from '@mycelium/interface/system'
-import { HEADER_FILE, IMAGE_FILE, inspectCopy, SET_ASIDE } from '../../replica/replica-folder.ts'
+import { HEADER_FILE, IMAGE_FILE, inspectReplica, SET_ASIDE } from '../../replica/replica-folder.ts'
 import { isCopyName } from '../../data-path.ts'
 import type { PeerResponse } from '../peer-rpc.ts'
 import { HUNG_MS } from '../health/faults.ts'
@@ -17,7 +17,7 @@ const STAT_BLOCK_BYTES = 512
 
 /** Describes the replica of that name on this node's disk, whatever the record says. */
 export async function describeCopy(folder: string, name: string): Promise<PeerResponse<'copy'>> {
-  const found = await inspectCopy(join(copiesFolderOf(folder), name))
+  const found = await inspectReplica(join(copiesFolderOf(folder), name))
   return {
     disk: found?.isComplete ? found.disk : undefined,
     promised: String(found?.promised ?? 0n),

@@ -34,7 +34,7 @@ export async function lostWith(
   const losses = (await definitions.list({ signal })).map(async ({ id, name, keys = {} }) => {
     const { record } = await holders.leaseState(id, signal)
     const inSync = record ? replicas.checked({ id, record }).copies.filter(isInSync) : []
-    const others = inSync.filter((copy) => copy.node !== node && copy.finding !== 'removed')
+    const others = inSync.filter((copy) => copy.node !== node && copy.presence !== 'removed')
     const hasKey = (one: string): boolean => one !== node && !members.isRemoved(one)
     return [
       ...(inSync.some((copy) => copy.node === node) && others.length === 0
@@ -103,7 +103,7 @@ function chooseFallback(
       `volume ${name} has no replica${where} to continue from: see mycelium volume show ${name}`,
     )
   }
-  if (chosen.finding === 'present') return chosen
+  if (chosen.presence === 'present') return chosen
   throw new NotReadyError(`${chosen.node} does not answer for its replica of volume ${name}`, {
     fix: 'start that node, or choose another replica with --from',
   })

@@ -1,11 +1,11 @@
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { inspectCopy, setAside } from '../../replica/replica-folder.ts'
+import { inspectReplica, setAside } from '../../replica/replica-folder.ts'
 import { isRestoredSince } from '../../core/generation.ts'
 import { isLeftBehind } from '../../core/placement/plan-volume.ts'
 import { isCopyName } from '../../data-path.ts'
 import { idsOf } from '../definitions/definition.ts'
-import type { HandlersDeps } from '../deps.ts'
+import type { VolumeDeps } from '../deps.ts'
 import { describeCopy } from './local-replicas.ts'
 import { copiesFolderOf, listCopies } from '../paths.ts'
 
@@ -14,7 +14,7 @@ const ERASED = '.erased'
 
 /** Erases the replicas of volumes that were deleted or moved while this node was unreachable. */
 export class Sweeper {
-  readonly #deps: HandlersDeps
+  readonly #deps: VolumeDeps
   readonly #folder: string
   /** Replicas that the shared state does not explain, for example after a restore. */
   readonly #strays = new Set<string>()
@@ -22,7 +22,7 @@ export class Sweeper {
   barred: string | undefined
   hasWork = true
 
-  constructor(deps: HandlersDeps, folder: string) {
+  constructor(deps: VolumeDeps, folder: string) {
     this.#deps = deps
     this.#folder = folder
   }
@@ -58,7 +58,7 @@ export class Sweeper {
   /** Returns the `disk` of a local replica, if an owner or a restore gave up its newer writes. */
   async #abandonedDisk(id: string, name: string, signal: AbortSignal): Promise<string | undefined> {
     const { record, version } = await this.#deps.holders.leaseState(id, signal)
-    const found = record && (await inspectCopy(join(copiesFolderOf(this.#folder), name)))
+    const found = record && (await inspectReplica(join(copiesFolderOf(this.#folder), name)))
     if (!found?.isComplete) return undefined
     const isListed = record?.abandoned?.some((one) => one.disk === found.disk) ?? false
     const mayBeAhead = found.mayBeAhead ?? isRestoredSince(found.promised, version)

@@ -1,7 +1,7 @@
 import { keptSnapshots } from '../../core/snapshot-list.ts'
 import type { EmbeddedEngineEvents } from '../../owner/owner-driver.ts'
 import type { VolumeDefinition } from '../definitions/definition.ts'
-import type { HandlersDeps } from '../deps.ts'
+import type { VolumeDeps } from '../deps.ts'
 import { isOnCeph } from '../definitions/volume-id.ts'
 import { isOwnSnapshotId } from './entries.ts'
 import { resumeRollback } from './rollback.ts'
@@ -19,13 +19,13 @@ interface Listed {
  * and finishes rollbacks that were cut off. A pass that finds neither works from memory only.
  */
 export class SnapshotReconciler {
-  readonly #deps: HandlersDeps
+  readonly #deps: VolumeDeps
   /** The snapshots of each local replica, by the volume's id. Absent if they must be listed. */
   readonly #local = new Map<string, Listed>()
   readonly #jobs = new Map<string, Promise<void>>()
   readonly #failures = new Map<string, { readonly at: number; readonly why: string }>()
 
-  constructor(deps: HandlersDeps) {
+  constructor(deps: VolumeDeps) {
     this.#deps = deps
     deps.engine.addEventListener('snapshot', ({ detail }) => this.#note(detail))
   }

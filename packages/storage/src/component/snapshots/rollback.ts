@@ -15,7 +15,7 @@ import type { ReplicatedVolume } from '../../owner/replicated-volume.ts'
 import type { VolumeSnapshot } from '../../snapshots/types.ts'
 import { findVolume, holdVolume, refuseMoving } from '../preconditions.ts'
 import type { VolumeDefinition } from '../definitions/definition.ts'
-import type { HandlersDeps } from '../deps.ts'
+import type { VolumeDeps } from '../deps.ts'
 import { AGAIN_MS, PATIENCE_MS } from '../leases/lease-holder-client.ts'
 import { nodesToRead, snapshotsByNode } from './locations.ts'
 
@@ -36,7 +36,7 @@ class RollingBackError extends NotReadyError {
 
 /** Rejects if the volume has an unfinished rollback or move. Call it with the lease held. */
 export async function refuseRewriting(
-  { definitions }: HandlersDeps,
+  { definitions }: VolumeDeps,
   { name, id }: VolumeDefinition,
   signal: AbortSignal,
 ): Promise<void> {
@@ -48,7 +48,7 @@ export async function refuseRewriting(
 
 /** Runs `attach` once the volume has no unfinished rollback. A full node finishes it itself. */
 export async function afterRollback<Result>(
-  deps: HandlersDeps,
+  deps: VolumeDeps,
   found: VolumeDefinition,
   { wait, signal }: { readonly wait: boolean; readonly signal: AbortSignal },
   attach: () => Promise<Result>,
@@ -84,7 +84,7 @@ export async function afterRollback<Result>(
  * @returns false if the volume is in use, which it is while another node works on the rollback
  */
 export async function resumeRollback(
-  deps: HandlersDeps,
+  deps: VolumeDeps,
   { id, name }: VolumeDefinition,
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -111,7 +111,7 @@ export async function resumeRollback(
  * @returns whether the volume has the content of the target
  */
 export async function finishRollback(
-  deps: HandlersDeps,
+  deps: VolumeDeps,
   { name, record, disk }: { name: string; record: VolumeRecord; disk: ReplicatedVolume },
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -146,7 +146,7 @@ export async function finishRollback(
 
 /** Gives up the rollback with that undo snapshot, unless it has begun. */
 export async function cancelRollback(
-  { definitions }: HandlersDeps,
+  { definitions }: VolumeDeps,
   volume: VolumeDefinition,
   undo: string,
   signal: AbortSignal,

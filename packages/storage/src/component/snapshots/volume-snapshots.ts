@@ -5,9 +5,9 @@ import { pause, withTimeout } from '@mycelium/interface/system'
 import type { VolumeRecord } from '../../core/record.ts'
 import { type SnapshotEntry, takenSnapshots } from '../../core/snapshot-list.ts'
 import type { VolumeSnapshot } from '../../snapshots/types.ts'
-import { asAuthority, findVolume, holdVolume, refuseUnfilled } from '../preconditions.ts'
+import { findVolume, holdVolume, refuseUnfilled, requireFullNode } from '../preconditions.ts'
 import type { VolumeDefinition } from '../definitions/definition.ts'
-import type { HandlersDeps } from '../deps.ts'
+import type { VolumeDeps } from '../deps.ts'
 import { AGAIN_MS, PATIENCE_MS } from '../leases/lease-holder-client.ts'
 import type { InUse } from '../leases/open-volumes.ts'
 import { openVolumeKey } from '../definitions/secret.ts'
@@ -63,15 +63,15 @@ const tooOld = (node: NodeId, name: string): Error =>
 
 /** The snapshots of volumes. Their list is in the definition, and their data on the replicas. */
 export class VolumeSnapshots implements Snapshots {
-  readonly #deps: HandlersDeps
+  readonly #deps: VolumeDeps
 
-  constructor(deps: HandlersDeps) {
+  constructor(deps: VolumeDeps) {
     this.#deps = deps
   }
 
   async list(name: string, options: AbortOptions): Promise<SnapshotView[]> {
     const deps = this.#deps
-    const signal = asAuthority(deps, options)
+    const signal = requireFullNode(deps, options)
     const volume = await deps.definitions.find(name, { signal })
     const entries = takenSnapshots(volume, deps.clock.unixMs())
     if (entries.length === 0) return []
@@ -83,7 +83,7 @@ export class VolumeSnapshots implements Snapshots {
   /** Retries until a failed holder's lease has expired, each time with a new id. */
   async take(name: string, snapshot: NewSnapshot, options: AbortOptions): Promise<SnapshotView> {
     const { clock } = this.#deps
-    const signal = asAuthority(this.#deps, options)
+    const signal = requireFullNode(this.#deps, options)
     for (const since = clock.now(); ; await pause(AGAIN_MS, signal, clock)) {
       const { volume } = await findVolume(this.#deps, name, signal)
       refuseUnfilled(volume)
@@ -102,14 +102,14 @@ export class VolumeSnapshots implements Snapshots {
 
   async remove(name: string, snapshot: string, options: AbortOptions): Promise<void> {
     const { clock, definitions } = this.#deps
-    const signal = asAuthority(this.#deps, options)
+    const signal = requireFullNode(this.#deps, options)
     const volume = await definitions.find(name, { signal })
     const { id } = findSnapshot(volume, snapshot, clock.unixMs())
     await this.#change(volume, (now) => withoutSnapshot(now, id), signal)
   }
 
   async open(name: string, snapshot: string, options: AbortOptions): Promise<OpenSnapshot> {
-    const signal = asAuthority(this.#deps, options)
+    const signal = requireFullNode(this.#deps, options)
     return await this.#open(await this.#locate(name, snapshot, signal), signal)
   }
 
@@ -119,7 +119,7 @@ export class VolumeSnapshots implements Snapshots {
     options: AbortOptions & Pick<NewSnapshot, 'details'>,
   ): Promise<SnapshotView> {
     const deps = this.#deps
-    const signal = asAuthority(deps, options)
+    const signal = requireFullNode(deps, options)
     const target = await this.#locate(name, snapshot, signal)
     const { volume, record } = await findVolume(deps, name, signal)
     refuseSecondChange(volume)

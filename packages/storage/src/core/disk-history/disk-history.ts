@@ -8,7 +8,6 @@
  */
 import type { FencingEpoch } from '@mycelium/interface'
 import { DiskMap } from './disk-map.ts'
-import type { DiskWrite } from './disk-write.ts'
 
 /**
  * The size of the regions in which disks are compared. Larger regions make maps smaller; smaller
@@ -81,6 +80,14 @@ export class DiskHistory {
     }
     return map
   }
+}
+
+/** A write to a disk, in whole blocks. */
+export interface DiskWrite {
+  readonly offset: number
+  readonly length: number
+  /** The data, or absent for zeroes. */
+  readonly bytes?: Uint8Array
 }
 
 /** The end of a lease as its successor knows it: the epoch from which the guest resumed. */

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NodeId } from '@mycelium/interface'
 import { expect, test } from 'vitest'
-import type { HandlersDeps } from '../../../src/component/deps.ts'
+import type { VolumeDeps } from '../../../src/component/deps.ts'
 import { describeCopy } from '../../../src/component/replicas/local-replicas.ts'
 import { Sweeper } from '../../../src/component/replicas/sweeper.ts'
 import type { VolumeRecord } from '../../../src/core/record.ts'
@@ -27,7 +27,7 @@ async function sweep(
         describeCopy(join(network.root, node), name),
     },
   }
-  const sweeper = new Sweeper(deps as unknown as HandlersDeps, join(network.root, self))
+  const sweeper = new Sweeper(deps as unknown as VolumeDeps, join(network.root, self))
   await sweeper.sweep(() => false, new AbortController().signal)
   return network.copiesOn(self).length
 }
