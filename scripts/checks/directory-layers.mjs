@@ -62,13 +62,83 @@ export const directoryLayers = {
   ],
 
   // endophyte
-  // (endophyte entries)
+  'packages/endophyte/src': [
+    ['constants', 'errors'],
+    ['core/', 'cpu-waits', 'listen', 'pinned-file', 'prebuilds', 'sleep', 'status-lines'],
+    ['disk/', 'qemu/'],
+    ['machine/'],
+    ['probe/', 'host-types', 'watch-faults'],
+    ['lease/'],
+    ['checkpoint/', 'booting/'],
+    ['standby/'],
+    ['active/'],
+    ['host', 'index'],
+  ],
+  'packages/endophyte/src/core': [
+    ['network/', 'qemu/', 'vm-record'],
+    ['booting/', 'checkpoint/', 'disk/', 'probe/'],
+    ['lease/'],
+    ['active/', 'standby/'],
+  ],
 
   // spores
   // (spores entries)
 
   // storage
-  // (storage entries)
+  'packages/storage/src': [
+    ['constants', 'errors'],
+    ['core/'],
+    [
+      'alarm',
+      'chunks',
+      'cipher',
+      'data-path',
+      'prebuilds',
+      'stall-warning',
+      'volume-engine',
+      'wire',
+    ],
+    ['argument-shapes', 'leases/', 'native/'],
+    ['replica/', 'snapshots/'],
+    ['owner/'],
+    ['nbd/'],
+    ['embedded/'],
+    ['open-storage/', 'component/'],
+    ['core', 'engine', 'index', 'testing'],
+  ],
+  'packages/storage/src/core': [
+    [
+      'accept-loss',
+      'generation',
+      'messages',
+      'procedures',
+      'record',
+      'replica',
+      'replica-presence',
+      'snapshot-list',
+    ],
+    ['disk-history/', 'owner/', 'placement/'],
+  ],
+  'packages/storage/src/component': [
+    ['commands', 'findings', 'paths', 'settings', 'sizes'],
+    ['definitions/', 'mount/'],
+    ['engines/', 'health/', 'channel-pool', 'peer-rpc', 'snapshot-types', 'store', 'volumes'],
+    ['leases/'],
+    ['peers/'],
+    ['deps', 'describe', 'preconditions', 'reconciler'],
+    ['placement/', 'replicas/', 'snapshots/'],
+    ['handlers/'],
+    [
+      'cli',
+      'cli-actions',
+      'component',
+      'index',
+      'placer-hooks',
+      'running',
+      'service',
+      'volume-manager',
+    ],
+  ],
 
   // vms
   // (vms entries)

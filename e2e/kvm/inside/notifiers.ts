@@ -6,10 +6,8 @@
 import assert from 'node:assert/strict'
 import { chmodSync, readFileSync } from 'node:fs'
 import { acceleratedPlatform } from '../../../packages/endophyte/src/core/probe/host-abilities.ts'
-import {
-  createGuardedMachine,
-  type GuardedMachineInit,
-} from '../../../packages/endophyte/src/machine/guarded-machine.ts'
+import { createGuardedMachine } from '../../../packages/endophyte/src/machine/guarded-machine.ts'
+import type { GuardedMachineInit } from '../../../packages/endophyte/src/machine/machine-init.ts'
 import { probeProcessor, probeQemu } from '../../../packages/endophyte/src/index.ts'
 import type { Machine } from '../../../packages/endophyte/src/machine/machine.ts'
 import { check } from './check.ts'
