@@ -8,7 +8,7 @@
  */
 import assert from 'node:assert/strict'
 import { chooseSwarm, createWorld, type SimulationResult } from '@mycelium/simulator'
-import { PAIR_LEASE_MS_MIN } from '../src/constants.ts'
+import { PAIR_LEASE_MS_MIN } from '../src/core/witness/pair-standing.ts'
 import { FAULT_MS_MAX, FAULTS, STALLS } from './pair/faults.ts'
 import { Garden } from './pair/garden.ts'
 import type { Machine } from './pair/machine.ts'

@@ -12,7 +12,7 @@
  */
 import assert from 'node:assert/strict'
 import { chooseSwarm, createWorld, type SimulationResult } from '@mycelium/simulator'
-import { PAIR_LEASE_MS_MIN } from '../src/constants.ts'
+import { PAIR_LEASE_MS_MIN } from '../src/core/witness/pair-standing.ts'
 import { FAULTS } from './pair/faults.ts'
 import { Garden } from './pair/garden.ts'
 import { befall, BETWEEN_FAULTS_MS_MAX, heal, pairUp } from './pair/phases.ts'

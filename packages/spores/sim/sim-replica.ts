@@ -19,7 +19,7 @@ import {
 } from '@mycelium/raft'
 import { RaftDriver } from '@mycelium/raft/core'
 import type { Coverage, Host } from '@mycelium/simulator'
-import { QUOTA_BYTES } from '../src/constants.ts'
+import { PrimaryState, QUOTA_BYTES } from '../src/core/state/primary-state.ts'
 import { LeaderExtensions } from '../src/core/server/leader-extensions.ts'
 import {
   type GroupStatus,
@@ -28,7 +28,6 @@ import {
 } from '../src/core/membership/leader-membership.ts'
 import type { CommandResult, PrimaryAnswer } from '../src/core/protocol/model.ts'
 import { type AskedRequest, PrimaryServer } from '../src/core/server/primary-server.ts'
-import { PrimaryState } from '../src/core/state/primary-state.ts'
 import { LeaseSwitch } from '../src/leases/lease-switch.ts'
 import type { OwnGroup } from '../src/group/rival-groups.ts'
 import { encodeCommand } from '../src/wire.ts'

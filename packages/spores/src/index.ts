@@ -116,9 +116,9 @@ export type {
 } from './core/spaces/model.ts'
 export { isInSpaceRange } from './core/spaces/space.ts'
 export type { PrimaryDeps, PrimaryInit } from './primary/primary-init.ts'
-export type { Primary, WithKeySpaces } from './primary/primary.ts'
+export type { Primary, WithKeySpaces } from './primary/primary-types.ts'
 export type { ProbeElections, WatchMachine } from './replica/peer-probes.ts'
-export type { ReadyOptions } from './primary/primary-types.ts'
+export type { ReadyOptions } from './client/primary-ready.ts'
 export type { RivalGroup } from './group/rival-groups.ts'
 export type { PrimaryStatus } from './primary/primary-status.ts'
 export {

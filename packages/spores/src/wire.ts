@@ -5,7 +5,7 @@
  */
 import { checkRange, type NodeId, RANGE_LIMIT_MAX } from '@mycelium/interface'
 import { checkType } from '@mycelium/interface/arguments'
-import { ByteReader, ByteWriter, WireError } from '@mycelium/raft/core'
+import { type ByteReader, ByteWriter, WireError } from '@mycelium/raft/core'
 import {
   GENERATION_MAX,
   MEMBER_NAME_BYTES_MAX,
@@ -18,34 +18,16 @@ import { NAME_BOUNDS, readAnswer, readNode, writeAnswer } from './core/protocol/
 import { QUOTA_BYTES_MAX } from './core/protocol/extensions.ts'
 import type { Candidate, Command, PrimaryAnswer, PrimaryRequest } from './core/protocol/model.ts'
 import {
+  decodeAll,
   readOperation,
   readRange,
   writeOperation,
   writeRange,
 } from './core/protocol/operation-codec.ts'
 import { readSigned, SPACE_NAME_BOUNDS, writeSigned } from './core/spaces/change-codec.ts'
-import { SporesWireError } from './errors.ts'
 
 /** The maximum size of a log entry: the longest operation plus its header. */
 const ENTRY_BYTES_MAX = SPACE_CHANGE_BYTES_MAX + MEMBER_NAME_BYTES_MAX + 64
-
-/**
- * Decodes with `read`, which must consume all bytes.
- *
- * @throws {SporesWireError} `ERR_SPORES_WIRE`
- */
-export function decodeAll<T>(bytes: Uint8Array, max: number, read: (reader: ByteReader) => T): T {
-  checkType('bytes', bytes, 'bytes')
-  try {
-    const reader = new ByteReader(bytes, max)
-    const value = read(reader)
-    reader.end()
-    return value
-  } catch (error) {
-    if (error instanceof WireError) throw new SporesWireError(error.message, { cause: error })
-    throw error
-  }
-}
 
 function checkMessage({ length }: ByteWriter): void {
   if (length <= MESSAGE_BYTES_MAX) return

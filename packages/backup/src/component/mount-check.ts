@@ -7,13 +7,13 @@ import { addressOf } from './address.ts'
 import type { Context } from './context.ts'
 import { FINDINGS } from './findings.ts'
 
-/** The interval between looks, and the shorter one while the repository is missing. */
+/** The interval between checks, and the shorter one while the repository is missing. */
 const PRESENT_MS = 60_000
 const MISSING_MS = 10_000
-/** How long a look may take. The sleeping disks of a NAS take seconds to spin up. */
-const LOOK_MS_MAX = 30_000
+/** How long a check may take. The sleeping disks of a NAS take seconds to spin up. */
+const CHECK_MS_MAX = 30_000
 
-/** Runs on the node that makes the backups. Those that stand in need not have the directory. */
+/** Runs only on the target's own node, because a substitute for it may lack the directory. */
 export class MountCheck {
   readonly #context: Context
   #last:
@@ -58,7 +58,7 @@ export class MountCheck {
   async #exists(path: string): Promise<boolean> {
     const { pid, exitCode, signalCode } = this.#child ?? {}
     if (pid !== undefined && exitCode === null && signalCode === null) return false
-    const signal = AbortSignal.any([this.#context.stopped, AbortSignal.timeout(LOOK_MS_MAX)])
+    const signal = AbortSignal.any([this.#context.stopped, AbortSignal.timeout(CHECK_MS_MAX)])
     return await new Promise((resolve) => {
       this.#child = execFile('/bin/sh', ['-c', 'test -e "$0"', path], { signal }, (error) =>
         resolve(error === null),

@@ -1,6 +1,7 @@
 /**
- * One run of a member of a replicated state machine. It founds or learns the log, applies its
- * decisions, proposes the waiting commands, and asks for a new seat after a lost directory.
+ * One member of a replicated state machine, from its start to its stop. It creates the log with the
+ * other members or copies it from them, applies its decisions, and proposes the submitted commands.
+ * If it has lost its directory, and with it its vote key, it asks the others to accept a new key.
  */
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
@@ -50,7 +51,7 @@ export interface StateReplicaDeps extends Resolved<Omit<ConsensusDeps, 'approve'
 }
 
 export interface StateReplicaInit {
-  /** The genesis with vacant seats. */
+  /** The genesis, still without the members' vote keys. */
   readonly draft: LogGenesis
   readonly machine: StateMachine
   readonly viewMs: number
@@ -113,7 +114,7 @@ export class StateReplica {
     const run = async (member: Member): Promise<unknown> => {
       const loops = [this.#follow(member)]
       if (this.#init.lastHeight === undefined) {
-        loops.push(this.#propose(member), this.#reseat(member))
+        loops.push(this.#propose(member), this.#registerVoteKey(member))
       }
       return await Promise.all(loops.map((loop) => loop.catch(this.#fail)))
     }
@@ -165,7 +166,7 @@ export class StateReplica {
     return height < lastHeight ? height : lastHeight
   }
 
-  /** Refuses an end that drops decisions. A founding needs all members, so one refusal stops it. */
+  /** Refuses to end the log below its stored height. The next log needs every member to agree. */
   #checkEnd(): void {
     const { lastHeight = this.#storedHeight } = this.#init
     if (this.#storedHeight <= lastHeight) return
@@ -325,7 +326,7 @@ export class StateReplica {
    * height after that decision on. That decision is newer than the key, so the lost directory had
    * not applied it, and cannot have voted above its height.
    */
-  async #reseat(member: Member): Promise<never> {
+  async #registerVoteKey(member: Member): Promise<never> {
     const change = encodeMemberChange({ type: 'seat', seat: createSeat(this.#deps) })
     for (;;) {
       await this.#until(() => member.status.role !== 'member')

@@ -1,5 +1,7 @@
 import { LeaseFullError, LeaseUnavailableError } from '@mycelium/lease'
-import { LOCK_CALLERS_MAX } from '../constants.ts'
+
+/** The most callers of one process that wait for one lock. */
+export const LOCK_CALLERS_MAX = 16_384
 
 type Turn = PromiseWithResolvers<void>
 

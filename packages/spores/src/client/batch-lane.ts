@@ -6,16 +6,21 @@ import {
   TransportRefusedError,
   TransportUnreachableError,
 } from '@mycelium/interface'
-import {
-  BATCH_TIMEOUT_MS,
-  CALLS_WAITING_MAX,
-  LEADER_SILENT_MS,
-  REQUESTS_MAX,
-} from '../constants.ts'
+import { CALLS_WAITING_MAX, REQUESTS_MAX } from '../constants.ts'
 import { GrowingPause } from '../core/client/backoff.ts'
 import type { PrimaryAnswer, PrimaryRequest } from '../core/protocol/model.ts'
 import type { Call, CallOwner } from './call.ts'
 
+/**
+ * How long the leader may owe a response before other nodes are asked who leads, since it may be
+ * frozen. It exceeds a commit on a slow disk. Asking is cheap, and harmless if it still leads.
+ */
+export const LEADER_SILENT_MS = 250
+/**
+ * The timeout after which a batch counts as lost and is retried, whatever the connection's state.
+ * It must exceed any commit, or load would only cause more load.
+ */
+export const BATCH_TIMEOUT_MS = 4_000
 /** The bytes reserved for a message's framing. */
 const MESSAGE_HEAD_BYTES = 16
 

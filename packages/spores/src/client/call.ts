@@ -31,18 +31,27 @@ export interface CallInit {
   readonly settled: (call: Call) => void
 }
 
+type Outcome<Result> = Omit<PromiseWithResolvers<Result>, 'resolve'> & {
+  resolve(one: Result): void
+}
+
 /** One client call, from its start until it is settled. */
-export abstract class Call {
+export abstract class Call<Result = unknown> {
   readonly bytes: number
   readonly deadline: MonotonicMs
   owner: CallOwner | undefined
   #isSettled = false
   readonly #settled: (call: Call) => void
+  readonly #outcome: Outcome<Result> = Promise.withResolvers()
 
   constructor({ bytes, deadline, settled }: CallInit) {
     this.bytes = bytes
     this.deadline = deadline
     this.#settled = settled
+  }
+
+  get promise(): Promise<Result> {
+    return this.#outcome.promise
   }
 
   get isSettled(): boolean {
@@ -64,13 +73,23 @@ export abstract class Call {
   abstract giveUp(reason: Error): void
 
   /** Rejects the call because the caller stopped waiting, whatever its outcome. */
-  abstract abort(reason: unknown): void
+  abort(reason: unknown): void {
+    this.fail(reason)
+  }
+
+  protected succeed(result: Result): void {
+    if (this.#settle()) this.#outcome.resolve(result)
+  }
+
+  protected fail(error: unknown): void {
+    if (this.#settle()) this.#outcome.reject(error)
+  }
 
   /**
    * Marks the call as settled.
    * @returns false if it already was
    */
-  protected settle(): boolean {
+  #settle(): boolean {
     if (this.#isSettled) return false
     this.#isSettled = true
     this.owner?.left(this)
@@ -80,8 +99,7 @@ export abstract class Call {
 }
 
 /** A call that runs in the client's session, so it is executed at most once. */
-export class Execution extends Call {
-  readonly #outcome = Promise.withResolvers<OperationResult>()
+export class Execution extends Call<OperationResult> {
   readonly #session: ClientSession
   readonly #operation: Operation
   readonly #ticket: Ticket = newTicket()
@@ -99,10 +117,6 @@ export class Execution extends Call {
     this.#session = init.session
     this.#operation = init.operation
     this.#needSession = init.needSession
-  }
-
-  get promise(): Promise<OperationResult> {
-    return this.#outcome.promise
   }
 
   override depart(): PrimaryRequest | 'wait' | 'settled' {
@@ -130,13 +144,13 @@ export class Execution extends Call {
       case 'repeat':
         break
       case 'result':
-        if (this.settle()) this.#outcome.resolve(verdict.result)
+        this.succeed(verdict.result)
         break
       case 'failed':
-        this.#fail(failureError(verdict.why, 0n))
+        this.fail(failureError(verdict.why, 0n))
         break
       case 'unknown':
-        this.#fail(new KeyValueOutcomeUnknownError('an earlier attempt may have been executed'))
+        this.fail(new KeyValueOutcomeUnknownError('an earlier attempt may have been executed'))
         break
     }
   }
@@ -144,17 +158,13 @@ export class Execution extends Call {
   override giveUp(reason: Error): void {
     if (this.isSettled) return
     const isInDoubt = this.#session.givenUp(this.#ticket)
-    this.#fail(isInDoubt ? new KeyValueOutcomeUnknownError(reason.message) : reason)
+    this.fail(isInDoubt ? new KeyValueOutcomeUnknownError(reason.message) : reason)
   }
 
   override abort(reason: unknown): void {
     if (this.isSettled) return
     this.#session.givenUp(this.#ticket)
-    this.#fail(reason)
-  }
-
-  #fail(error: unknown): void {
-    if (this.settle()) this.#outcome.reject(error)
+    this.fail(reason)
   }
 }
 
@@ -171,8 +181,7 @@ export interface IdempotentCallInit extends CallInit {
 }
 
 /** A call that needs no session, because repeating it is harmless. */
-export class IdempotentCall extends Call {
-  readonly #outcome = Promise.withResolvers<PrimaryAnswer>()
+export class IdempotentCall extends Call<PrimaryAnswer> {
   readonly #init: IdempotentCallInit
   #isUnderWay = false
   #isInDoubt = false
@@ -180,10 +189,6 @@ export class IdempotentCall extends Call {
   constructor(init: IdempotentCallInit) {
     super(init)
     this.#init = init
-  }
-
-  get promise(): Promise<PrimaryAnswer> {
-    return this.#outcome.promise
   }
 
   override depart(): PrimaryRequest {
@@ -197,38 +202,26 @@ export class IdempotentCall extends Call {
     if (outcome.type !== 'answered' || isSurelyRefused(outcome.answer)) return
     const { answer } = outcome
     if (answer.type === 'failed') this.#failed(answer, from)
-    else if (this.#init.accept(answer, from)) this.#succeed(answer)
+    else if (this.#init.accept(answer, from)) this.succeed(answer)
   }
 
   #failed(answer: PrimaryAnswer & { readonly type: 'failed' }, from: NodeId): void {
     if (answer.why.code === 'unknown') this.#isInDoubt = true
     else if (this.#isChangeInDoubt && answer.why.code !== 'lease-not-found') {
-      this.#fail(new KeyValueOutcomeUnknownError('an earlier attempt may have been executed'))
+      this.fail(new KeyValueOutcomeUnknownError('an earlier attempt may have been executed'))
     } else if (this.#init.takesFailures === true) {
-      if (this.#init.accept(answer, from)) this.#succeed(answer)
+      if (this.#init.accept(answer, from)) this.succeed(answer)
     } else {
-      this.#fail(failureError(answer.why, revisionOf(this.#init.request)))
+      this.fail(failureError(answer.why, revisionOf(this.#init.request)))
     }
   }
 
   override giveUp(reason: Error): void {
-    this.#fail(this.#isChangeInDoubt ? new KeyValueOutcomeUnknownError(reason.message) : reason)
-  }
-
-  override abort(reason: unknown): void {
-    this.#fail(reason)
+    this.fail(this.#isChangeInDoubt ? new KeyValueOutcomeUnknownError(reason.message) : reason)
   }
 
   get #isChangeInDoubt(): boolean {
     return this.#init.isChange && (this.#isInDoubt || this.#isUnderWay)
-  }
-
-  #succeed(answer: PrimaryAnswer): void {
-    if (this.settle()) this.#outcome.resolve(answer)
-  }
-
-  #fail(error: unknown): void {
-    if (this.settle()) this.#outcome.reject(error)
   }
 }
 

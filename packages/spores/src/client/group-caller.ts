@@ -6,12 +6,7 @@ import {
   type MonotonicMs,
   type NodeId,
 } from '@mycelium/interface'
-import {
-  BATCHES_UNDER_WAY,
-  CALL_TIMEOUT_MS,
-  MESSAGE_BYTES_MAX,
-  PAUSE_MS_MAX,
-} from '../constants.ts'
+import { CALL_TIMEOUT_MS, MESSAGE_BYTES_MAX, PAUSE_MS_MAX } from '../constants.ts'
 import { ClientSession } from '../core/client/client-session.ts'
 import { GrowingPause } from '../core/client/backoff.ts'
 import { MemberChoice } from '../core/client/member-choice.ts'
@@ -23,11 +18,22 @@ import type {
 } from '../core/protocol/model.ts'
 import { decodeAnswers, encodeRequests } from '../wire.ts'
 import { BatchLane, type LanePorts } from './batch-lane.ts'
-import { type Call, Execution, IdempotentCall, type IdempotentCallInit } from './call.ts'
+import {
+  type Call,
+  type CallInit,
+  Execution,
+  IdempotentCall,
+  type IdempotentCallInit,
+} from './call.ts'
 import { type GroupNews, LeaderFinder } from './leader-finder.ts'
 import type { GroupClientDeps, LeaderSource, PrimaryClientInit } from './ports.ts'
 import { WakeTimer } from './wake-timer.ts'
 
+/**
+ * The messages in flight for each kind of call. While one waits for the disk, another is in
+ * transit.
+ */
+const BATCHES_UNDER_WAY = 2
 /** The bytes reserved for an operation's session id, two sequence numbers, kind and counts. */
 const EXECUTION_HEAD_BYTES = 64
 
@@ -125,14 +131,14 @@ export class GroupCaller implements LeaderSource {
 
   /** Sends a request to the leader. */
   async ask(options: RequestOptions): Promise<PrimaryAnswer> {
-    return await this.#question(this.#reads, options)
+    return await this.#request(this.#reads, options)
   }
 
   /** Sends a request to any replica, preferring this node if it is one. */
   async askAny(options: RequestOptions): Promise<PrimaryAnswer> {
     if (!this.#finder.knowsMembers) this.#finder.tick()
     const { accept, ...rest } = options
-    return await this.#question(this.#staleReads, {
+    return await this.#request(this.#staleReads, {
       ...rest,
       accept: (answer, from) => {
         const isAccepted = accept(answer, from)
@@ -208,7 +214,7 @@ export class GroupCaller implements LeaderSource {
 
   // ---- calls
 
-  async #question(lane: BatchLane, options: RequestOptions): Promise<PrimaryAnswer> {
+  async #request(lane: BatchLane, options: RequestOptions): Promise<PrimaryAnswer> {
     this.throwIfClosed()
     const { signal, bytes, ...init } = options
     signal?.throwIfAborted()
@@ -217,11 +223,7 @@ export class GroupCaller implements LeaderSource {
     return await this.#untilAborted(call, signal)
   }
 
-  #callInit(bytes: number): {
-    readonly bytes: number
-    readonly deadline: MonotonicMs
-    readonly settled: (call: Call) => void
-  } {
+  #callInit(bytes: number): CallInit {
     const deadline = this.clock.now() + this.#timeoutMs
     return { bytes, deadline, settled: (call) => this.#open.delete(call) }
   }
@@ -239,10 +241,7 @@ export class GroupCaller implements LeaderSource {
     })
   }
 
-  async #untilAborted<T>(
-    call: Call & { readonly promise: Promise<T> },
-    signal: AbortSignal | undefined,
-  ): Promise<T> {
+  async #untilAborted<T>(call: Call<T>, signal: AbortSignal | undefined): Promise<T> {
     if (signal === undefined) return await call.promise
     const abort = (): void => call.abort(signal.reason)
     signal.addEventListener('abort', abort)

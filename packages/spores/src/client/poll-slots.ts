@@ -1,4 +1,5 @@
 import type { Clock } from '@mycelium/interface'
+import { unlessAborted } from '@mycelium/interface/system'
 import { POLL_EVERY_MS } from '../constants.ts'
 
 /** Limits how many watches of one client long-poll at once. The others poll together on a timer. */
@@ -33,15 +34,12 @@ export class PollSlots {
    */
   async untilNextPoll(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted()
-    const { promise, resolve, reject } = Promise.withResolvers<void>()
-    const abort = (): void => reject(signal.reason)
+    const { promise, resolve } = Promise.withResolvers<void>()
     this.#waiting.add(resolve)
-    signal.addEventListener('abort', abort)
     this.#arm()
     try {
-      await promise
+      await unlessAborted(promise, signal)
     } finally {
-      signal.removeEventListener('abort', abort)
       this.#waiting.delete(resolve)
       if (this.#waiting.size === 0) this.#disarm()
     }

@@ -17,7 +17,7 @@ import {
 } from '@mycelium/interface'
 import { ABORT_OPTIONS, checkFactory, checkType, givenOptions } from '@mycelium/interface/arguments'
 import { withClockAndRandom } from '@mycelium/interface/system'
-import { MEMBER_NAME_BYTES_MAX, POLLS_UNDER_WAY, WATCHES_MAX } from '../constants.ts'
+import { MEMBER_NAME_BYTES_MAX } from '../constants.ts'
 import { isStoreOperation } from '../core/protocol/extensions.ts'
 import type {
   Operation,
@@ -49,7 +49,10 @@ import type {
 import { REQUEST_HEAD_BYTES, WatchPoller } from './watch-poller.ts'
 import { WatchFeed } from './watch-feed.ts'
 
-export type { PrimaryClient, PrimaryClientDeps, PrimaryClientInit } from './ports.ts'
+/** The number of a client's watches that long-poll at once. See `PrimaryClientInit.pollsMax`. */
+const POLLS_UNDER_WAY = 24
+/** The maximum number of watches of one client. */
+const WATCHES_MAX = 4_096
 
 /** The encoding overhead of one comparison or mutation: its kind, lengths and revision. */
 const PART_HEAD_BYTES = 24

@@ -12,18 +12,31 @@ import {
 } from '@mycelium/interface'
 import { ABORT_OPTIONS, type Shape } from '@mycelium/interface/arguments'
 import { pause } from '@mycelium/interface/system'
+import type { LeaseClient } from '@mycelium/lease'
 import type { RaftStatus } from '@mycelium/raft'
 import { NOTHING } from './watch-poller.ts'
-import { SEARCH_EVERY_MS, VOTERS_LIMIT } from '../constants.ts'
+import { SEARCH_EVERY_MS } from '../constants.ts'
 import type { MembersView } from '../core/protocol/model.ts'
-import type { Primary, ReadyOptions } from '../primary/primary-types.ts'
+
+/** The most voters that a caller can wait for. */
+const VOTERS_LIMIT = 7
+
+export interface ReadyOptions extends AbortOptions {
+  /**
+   * Also waits until the group has this many voters. With three, what is acknowledged from then on
+   * survives the loss of any one disk. The vote of a disk that this node has lost does not count.
+   */
+  readonly voters?: number
+}
 
 export const READY_OPTIONS: Shape<ReadyOptions> = { ...ABORT_OPTIONS, voters: 'number?' }
 
 export interface ReadyDeps {
   readonly clock: Clock
   readonly self: NodeId
-  readonly primary: Pick<Primary, 'state' | 'leases' | 'members'>
+  readonly state: KeyValueState
+  readonly leases: LeaseClient
+  members(options: AbortOptions): Promise<MembersView>
   /** Aborts when the node stops. */
   readonly stopped: AbortSignal
   /** Returns the status of this node's replica, if one is open. */
@@ -35,12 +48,12 @@ export async function untilReady(deps: ReadyDeps, ready: ReadyOptions): Promise<
   const { voters, signal } = ready
   const options = signal ? { signal } : {}
   if (voters !== undefined) checkRange('voters', voters, [1, VOTERS_LIMIT])
-  await untilStateAnswers(deps.primary.state, options)
-  await deps.primary.leases.ready(options)
+  await untilStateAnswers(deps.state, options)
+  await deps.leases.ready(options)
   if (voters === undefined) return
   const ended = signal ? AbortSignal.any([signal, deps.stopped]) : deps.stopped
   for (;;) {
-    const view = await deps.primary.members(options).catch((error: unknown) => {
+    const view = await deps.members(options).catch((error: unknown) => {
       if (!(error instanceof KeyValueUnavailableError)) throw error
     })
     if (view !== undefined && hasVoters(deps, view, voters)) return

@@ -5,8 +5,15 @@ import {
   WATCH_UNREAD_MAX,
   type WatchBatch,
 } from '@mycelium/interface'
-import { WATCH_BURST_BATCHES, WATCH_UNREAD_BYTES_MAX } from '../constants.ts'
 import type { ChangeBatch } from '../core/protocol/model.ts'
+
+/**
+ * A response with this many batches is a backlog from a replica that was cut off. Like all history,
+ * it is delivered at the reader's pace.
+ */
+export const WATCH_BURST_BATCHES = 256
+/** The maximum size of the keys and values buffered for one watch's reader. */
+export const WATCH_UNREAD_BYTES_MAX: number = 16 * 2 ** 20
 
 /** The changes to a range. */
 export interface Changes {

@@ -7,7 +7,8 @@ import {
   type Random,
   type Revision,
 } from '@mycelium/interface'
-import { POLL_EVERY_MS, POLL_GRACE_MS, POLL_WAIT_MS } from '../constants.ts'
+import { pause } from '@mycelium/interface/system'
+import { POLL_EVERY_MS } from '../constants.ts'
 import { GrowingPause } from '../core/client/backoff.ts'
 import { MemberChoice } from '../core/client/member-choice.ts'
 import type { PrimaryAnswer } from '../core/protocol/model.ts'
@@ -16,6 +17,10 @@ import type { GroupCaller } from './group-caller.ts'
 import type { PollSlots } from './poll-slots.ts'
 import type { Changes, WatchPorts } from './watch-feed.ts'
 
+/** The longest that one long poll of a watch waits. */
+export const POLL_WAIT_MS = 30_000
+/** How long after its due time a long poll is abandoned. */
+export const POLL_GRACE_MS = 5_000
 /** An empty range. Reading it returns only the current revision. */
 export const NOTHING: KeyRange = { start: '', end: '' }
 /** The size of a range request without its bounds. */
@@ -135,15 +140,6 @@ function isFinal(error: unknown): boolean {
 
 /** Sleeps until a time. Rejects with `signal.reason`. */
 async function sleepUntil(clock: Clock, at: MonotonicMs, signal: AbortSignal): Promise<void> {
+  await pause(at - clock.now(), signal, clock)
   signal.throwIfAborted()
-  const { promise, resolve, reject } = Promise.withResolvers<void>()
-  const cancel = clock.schedule(at, resolve)
-  const abort = (): void => reject(signal.reason)
-  signal.addEventListener('abort', abort)
-  try {
-    await promise
-  } finally {
-    cancel()
-    signal.removeEventListener('abort', abort)
-  }
 }

@@ -2,7 +2,7 @@
 import type { NetworkId, Signer } from '@mycelium/identity'
 import type { AbortOptions, Clock, Logger, NodeId, Place, Random } from '@mycelium/interface'
 import type { FoundInstance, Tier } from '../core/discovery/authority.ts'
-import type { Primary } from '../primary/primary.ts'
+import type { Primary } from '../primary/primary-types.ts'
 import type { TransportSource } from '../transports.ts'
 import type { Gossip, GossipFabric } from './gossip.ts'
 import type { LocalInstance, Registration } from './local-instances.ts'

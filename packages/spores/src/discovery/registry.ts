@@ -23,17 +23,14 @@ import type {
 import { checkFactory } from '@mycelium/interface/arguments'
 import { Mirror, readPrefix } from '@mycelium/interface/mirror'
 import { withClock } from '@mycelium/interface/system'
-import {
-  NODES_PREFIX,
-  RECORD_BYTES_MAX,
-  RECORD_LIST_MAX,
-  RECORD_TEXT_CHARS_MAX,
-  SERVICES_PREFIX,
-} from '../constants.ts'
+import { NODES_PREFIX, RECORD_BYTES_MAX, RECORD_LIST_MAX, SERVICES_PREFIX } from '../constants.ts'
 import type { Health } from '../core/discovery/entry.ts'
 import { SporesRecordError } from '../errors.ts'
 import { quoted } from '../quoted.ts'
 import { readRecord, signRecord } from '../records/records.ts'
+
+/** The longest string in a registry record. A relayed multiaddr has about 200 characters. */
+export const RECORD_TEXT_CHARS_MAX = 512
 
 /** What a node announces about itself. */
 export interface NodeRecord {

@@ -13,7 +13,7 @@ import {
 import type { Entry } from '../core/discovery/entry.ts'
 import type { NodeState } from '../core/discovery/gossip-model.ts'
 import { generationOf } from '../group/group.ts'
-import type { Primary } from '../primary/primary.ts'
+import type { Primary } from '../primary/primary-types.ts'
 import { checkServiceNames, type Registry } from './registry.ts'
 import type { SeedReading } from './seed-reader.ts'
 

@@ -5,9 +5,11 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { UnixMs } from '@mycelium/interface'
 import { checkFields, checkType } from '@mycelium/interface/arguments'
-import { BACKUP_BYTES_MAX } from '../constants.ts'
 import { BackupDamagedError } from '../errors.ts'
 import type { GroupName } from './group.ts'
+
+/** The maximum size of a backup with state, history and sessions. A longer file cannot be one. */
+export const BACKUP_BYTES_MAX: number = 512 * 2 ** 20
 
 /** The header line of a backup. */
 export interface BackupHead {

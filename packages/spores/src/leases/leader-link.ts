@@ -1,12 +1,6 @@
 import type { Clock, MonotonicMs, NodeId, Random } from '@mycelium/interface'
 import type { LeaseClientFrame, LeaseServerFrame } from '@mycelium/lease/core'
 import type { LeaseLink, LeaseLinkHandlers } from '@mycelium/lease'
-import {
-  LEASE_BEAT_MS,
-  LEASE_LINK_TIMEOUT_MS,
-  LEASE_RELIABLE_BEAT_MS,
-  LEASE_WELCOME_MS,
-} from '../constants.ts'
 import type { LeaseLoop } from './lease-loopback.ts'
 import {
   decodeLeaseMessage,
@@ -17,6 +11,21 @@ import {
 } from './lease-wire.ts'
 import type { LeaderSource, LeaseTransport } from '../client/ports.ts'
 import { GREETING_LINK, VoterGreetings } from './voter-greetings.ts'
+
+/** The heartbeat interval of a link. A lost frame is noticed after this time. */
+export const LEASE_BEAT_MS = 500
+/**
+ * How long a member may leave hellos unanswered before it counts as deposed or frozen. It spans
+ * several heartbeats, because one may be lost.
+ */
+export const LEASE_LINK_TIMEOUT_MS = 1_600
+/** How long a client waits for a member's first response. */
+export const LEASE_WELCOME_MS = 300
+/**
+ * The interval of all hellos while a reliable transport has brought every response. None is lost,
+ * so one in each `LEASE_SILENT_MS` is enough.
+ */
+export const LEASE_RELIABLE_BEAT_MS = 6_000
 
 export interface LeaderLinkDeps {
   readonly clock: Clock

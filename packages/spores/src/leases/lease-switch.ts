@@ -1,7 +1,7 @@
 import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
 import type { LeaseClientFrame, LeaseServerFrame } from '@mycelium/lease/core'
 import type { LeaseTransport } from '../client/ports.ts'
-import { EPOCHS_PER_GENERATION, LEASE_CLIENTS_MAX, LEASE_SILENT_MS } from '../constants.ts'
+import { EPOCHS_PER_GENERATION, LEASE_CLIENTS_MAX } from '../constants.ts'
 import type { LeaseLoop } from './lease-loopback.ts'
 import {
   decodeLeaseMessage,
@@ -9,6 +9,9 @@ import {
   isForLeaseClient,
   type LeaseServerMessage,
 } from './lease-wire.ts'
+
+/** How long a client may be silent before it counts as gone and its requests are dropped. */
+export const LEASE_SILENT_MS = 10_000
 
 export interface LeaseSwitchDeps {
   readonly clock: Clock

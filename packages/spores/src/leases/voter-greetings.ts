@@ -1,6 +1,7 @@
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
-import { LEASE_GREETING_MS } from '../constants.ts'
 
+/** The interval of hellos to the voters that do not lead. It is well below `LEASE_SILENT_MS`. */
+const LEASE_GREETING_MS = 3_000
 /** The link id of a hello that only makes the client known, and starts no session. */
 export const GREETING_LINK = 0
 

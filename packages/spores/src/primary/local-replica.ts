@@ -16,13 +16,7 @@ import {
 } from '@mycelium/raft'
 import { askExtensions } from '../client/extensions-opener.ts'
 import type { GroupClient } from '../client/primary-client.ts'
-import {
-  ATTACH_EVERY_MS,
-  CALL_TIMEOUT_MS,
-  MESSAGE_BYTES_MAX,
-  SEARCH_EVERY_MS,
-  SEARCH_TIMEOUT_MS,
-} from '../constants.ts'
+import { CALL_TIMEOUT_MS, MESSAGE_BYTES_MAX, SEARCH_EVERY_MS } from '../constants.ts'
 import { fitAnswers } from '../core/protocol/fit-responses.ts'
 import type { MembersView, PrimaryAnswer, PrimaryRequest } from '../core/protocol/model.ts'
 import type { AskedRequest } from '../core/server/primary-server.ts'
@@ -48,8 +42,12 @@ import type { ReplicaDeps } from '../replica/replica-init.ts'
 import { judgeMeeting, RivalGroups } from '../group/rival-groups.ts'
 import { decodeAnswers, decodeRequests, encodeAnswers, encodeRequests } from '../wire.ts'
 import { type Marks, openMarks } from '../witness/marks.ts'
+import { NOT_LEADER } from '../core/protocol/outcomes.ts'
 
-const NOT_LEADER: PrimaryAnswer = { type: 'failed', why: { code: 'not-leader' } }
+/** The interval at which a replica repeats its offer to the leader. */
+const ATTACH_EVERY_MS = 5_000
+/** The timeout of one request of that search. */
+const SEARCH_TIMEOUT_MS = 5_000
 
 /** The other parts of the node. */
 export interface NodeParts {

@@ -4,14 +4,7 @@ import type { PrimaryLeases } from '../leases/primary-leases.ts'
 import type { MembersChange, MembersView } from '../core/protocol/model.ts'
 import type { KeySpace } from './key-spaces.ts'
 import type { PrimaryStatus } from './primary-status.ts'
-
-export interface ReadyOptions extends AbortOptions {
-  /**
-   * Also waits until the group has this many voters. With three, what is acknowledged from then on
-   * survives the loss of any one disk. The vote of a disk that this node has lost does not count.
-   */
-  readonly voters?: number
-}
+import type { ReadyOptions } from '../client/primary-ready.ts'
 
 /** One node's handle on the shared state (the "Primary Spore"). It can be started only once. */
 export interface Primary extends Startable {

@@ -13,8 +13,7 @@ import { checkMembersChange } from '../client/check-arguments.ts'
 import { reasonOf } from '../client/failures.ts'
 import { GroupClient } from '../client/primary-client.ts'
 import { createPrimaryLeases, type PrimaryLeases } from '../leases/primary-leases.ts'
-import type { MembersChange, MembersView, PrimaryAnswer } from '../core/protocol/model.ts'
-import type { AskedRequest } from '../core/server/primary-server.ts'
+import type { MembersChange, MembersView } from '../core/protocol/model.ts'
 import { ForeignDirectoryError, PrimaryRefusedError } from '../errors.ts'
 import { type FencedCalls, withFencedLock } from '../calls/fenced-writes.ts'
 import { type KeySpace, KeySpaces } from './key-spaces.ts'
@@ -28,14 +27,11 @@ import {
   type PrimaryDeps,
   type PrimaryInit,
 } from './primary-init.ts'
-import { READY_OPTIONS, untilReady } from '../client/primary-ready.ts'
+import { READY_OPTIONS, type ReadyOptions, untilReady } from '../client/primary-ready.ts'
 import { formerSelfOf, type PrimaryStatus } from './primary-status.ts'
-import type { Primary, ReadyOptions, WithKeySpaces } from './primary-types.ts'
-import type { OwnGroup } from '../group/rival-groups.ts'
+import type { Primary, WithKeySpaces } from './primary-types.ts'
 import { simpleCallsOver } from '../calls/simple-calls.ts'
 import type { ExtensionsInit } from '../core/server/leader-extensions.ts'
-
-export type { Primary, WithKeySpaces }
 
 /** Creates this node's handle on the shared state. Call `start` before using it. */
 export function createPrimary(
@@ -53,18 +49,7 @@ export function createPrimary(
 /** A node whose replica also serves requests that have not come over its transports. */
 export interface ServingPrimary extends Primary, WithKeySpaces {
   readonly state: GroupClient
-  /** The leader, as far as this node's replica knows. */
-  readonly leader: NodeId | undefined
-  /** Returns what the replica knows of its group, if one is open. */
-  ownGroup(): OwnGroup | undefined
-  /** Closes the replica, runs `work` on its directory, and opens the newest group there. */
-  whileClosed<T>(work: (folder: string) => Promise<T>): Promise<T>
-  /** Serves the requests of an authenticated node. */
-  serve(
-    from: NodeId,
-    requests: readonly AskedRequest[],
-    signal: AbortSignal,
-  ): Promise<readonly PrimaryAnswer[]>
+  readonly local: Pick<LocalReplica, 'replica' | 'serve' | 'whileClosed'>
 }
 
 /** Like {@link createPrimary}, without the shortcuts. With `extensions`, it can be a store. */
@@ -81,11 +66,11 @@ export function createServingPrimary(
 }
 
 class NodePrimary implements ServingPrimary {
+  readonly state: GroupClient
+  readonly leases: PrimaryLeases
+  readonly local: LocalReplica
   readonly #deps: PrimaryDeps
-  readonly #client: GroupClient
   readonly #spaces: KeySpaces
-  readonly #leases: PrimaryLeases
-  readonly #local: LocalReplica
   readonly #stopped = new AbortController()
   #starting: Promise<void> | undefined
   #stopping: Promise<void> | undefined
@@ -98,18 +83,18 @@ class NodePrimary implements ServingPrimary {
     this.#deps = deps
     // This connects the node's lease client to its own lease server.
     const loop = new LeaseLoop()
-    this.#client = new GroupClient(
+    this.state = new GroupClient(
       {
         clock,
         random,
         logger,
         transport: transports.primary,
         nodes: () => this.#nodes(),
-        isRival: (group) => this.#local.isRival(group),
-        voters: () => this.#local.replica?.voters,
-        local: { ask: (requests, { signal }) => this.#local.ask(requests, signal) },
+        isRival: (group) => this.local.isRival(group),
+        voters: () => this.local.replica?.voters,
+        local: { ask: (requests, { signal }) => this.local.ask(requests, signal) },
         usesLocal: () =>
-          this.#local.folder !== undefined && !this.#local.replica?.isBehind && !deps.isRemoved?.(),
+          this.local.folder !== undefined && !this.local.replica?.isBehind && !deps.isRemoved?.(),
         obstacle: () => this.status().error?.message,
         isStore: init.extensions !== undefined,
       },
@@ -118,36 +103,19 @@ class NodePrimary implements ServingPrimary {
     this.#spaces = new KeySpaces({
       clock,
       random,
-      client: this.#client,
-      replica: () => this.#local.replica,
-      askAlone: async (node, request) => (await this.#local.askPeer(node, [request]))[0],
+      client: this.state,
+      replica: () => this.local.replica,
+      askAlone: async (node, request) => (await this.local.askPeer(node, [request]))[0],
     })
-    this.#leases = createPrimaryLeases({
+    this.leases = createPrimaryLeases({
       clock,
       random,
       transport: transports.leases,
-      leaders: this.#client.leaders,
+      leaders: this.state.leaders,
       loop,
     })
-    const parts = {
-      client: this.#client,
-      spaces: this.#spaces,
-      loop,
-      stopped: this.#stopped.signal,
-    }
-    this.#local = new LocalReplica(deps, parts, init)
-  }
-
-  get state(): GroupClient {
-    return this.#client
-  }
-
-  get leases(): PrimaryLeases {
-    return this.#leases
-  }
-
-  get leader(): NodeId | undefined {
-    return this.#local.replica?.server.leader
+    const parts = { client: this.state, spaces: this.#spaces, loop, stopped: this.#stopped.signal }
+    this.local = new LocalReplica(deps, parts, init)
   }
 
   keySpace(name: string): KeySpace {
@@ -159,7 +127,7 @@ class NodePrimary implements ServingPrimary {
     givenOptions('start', options, ABORT_OPTIONS).signal?.throwIfAborted()
     if (this.#stopped.signal.aborted) throw new KeyValueClosedError()
     if (this.#starting) warnOnce('MYCELIUM_MISUSE', 'start() of the shared state was called twice')
-    this.#starting ??= this.#local.start().catch((error: unknown) => {
+    this.#starting ??= this.local.start().catch((error: unknown) => {
       this.#starting = undefined
       throw error
     })
@@ -170,15 +138,17 @@ class NodePrimary implements ServingPrimary {
     const options = givenOptions('ready', given, READY_OPTIONS)
     const { clock, transports } = this.#deps
     const { self } = transports.primary
-    const { replica } = this.#local
+    const { replica } = this.local
     const owner = replica && formerSelfOf(replica)
     if (owner !== undefined) {
-      const error = new ForeignDirectoryError(this.#local.folder ?? '', { owner, self })
+      const error = new ForeignDirectoryError(this.local.folder ?? '', { owner, self })
       if (replica?.isSolo) throw error
       warnOnce('MYCELIUM_MISUSE', error.message)
     }
-    const raft = (): RaftStatus | undefined => this.#local.replica?.raft.status()
-    await untilReady({ clock, self, primary: this, stopped: this.#stopped.signal, raft }, options)
+    const raft = (): RaftStatus | undefined => this.local.replica?.raft.status()
+    const [{ state, leases }, stopped] = [this, this.#stopped.signal]
+    const members = this.members.bind(this)
+    await untilReady({ clock, self, state, leases, members, stopped, raft }, options)
   }
 
   async stop(): Promise<void> {
@@ -189,9 +159,9 @@ class NodePrimary implements ServingPrimary {
     this.#stopped.abort(new Error('the shared state of this node has stopped'))
     // The caller of `start` gets its error.
     if (this.#starting) await Promise.allSettled([this.#starting])
-    await this.#local.halt()
-    await Promise.all([this.#client.close(), this.#leases.stop()])
-    await this.#local.close()
+    await this.local.halt()
+    await Promise.all([this.state.close(), this.leases.stop()])
+    await this.local.close()
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -200,46 +170,30 @@ class NodePrimary implements ServingPrimary {
 
   setFolder(folder: string | undefined): void {
     if (folder !== undefined) checkReplicaArguments(this.#deps, folder)
-    this.#local.setFolder(folder)
+    this.local.setFolder(folder)
   }
 
   /** Returns the connected nodes, with the known leader first. */
   #nodes(): readonly NodeId[] {
     const { primary } = this.#deps.transports
-    const leader = this.#local.replica?.server.leader
+    const leader = this.local.replica?.server.leader
     const peers = primary.peers()
-    const own = this.#local.replica === undefined ? [] : [primary.self]
+    const own = this.local.replica === undefined ? [] : [primary.self]
     if (leader === undefined) return [...own, ...peers]
     return [leader, ...[...own, ...peers].filter((node) => node !== leader)]
   }
 
   status(): PrimaryStatus {
-    return this.#local.status()
-  }
-
-  serve(
-    from: NodeId,
-    requests: readonly AskedRequest[],
-    signal: AbortSignal,
-  ): Promise<readonly PrimaryAnswer[]> {
-    return this.#local.serve(from, requests, signal)
-  }
-
-  ownGroup(): OwnGroup | undefined {
-    return this.#local.replica?.ownGroup
-  }
-
-  async whileClosed<T>(work: (folder: string) => Promise<T>): Promise<T> {
-    return await this.#local.whileClosed(work)
+    return this.local.status()
   }
 
   async checkPlace(): Promise<void> {
-    await this.#local.replica?.witnesses?.check()
+    await this.local.replica?.witnesses?.check()
   }
 
   async members(options?: AbortOptions): Promise<MembersView> {
     options = givenOptions('members', options, ABORT_OPTIONS)
-    const answer = await this.#client.ask({ type: 'members' }, options)
+    const answer = await this.state.ask({ type: 'members' }, options)
     if (answer.type === 'members') return answer.view
     throw new PrimaryRefusedError(reasonOf(answer))
   }
@@ -247,11 +201,11 @@ class NodePrimary implements ServingPrimary {
   async changeMembers(change: MembersChange, options?: AbortOptions): Promise<void> {
     checkMembersChange(change)
     options = givenOptions('changeMembers', options, ABORT_OPTIONS)
-    const answer = await this.#client.ask({ type: 'change-members', change }, options)
+    const answer = await this.state.ask({ type: 'change-members', change }, options)
     if (answer.type !== 'done') throw new PrimaryRefusedError(reasonOf(answer))
   }
 
   async capture(): Promise<Iterable<Uint8Array>> {
-    return await this.#local.capture()
+    return await this.local.capture()
   }
 }

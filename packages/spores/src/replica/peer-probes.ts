@@ -5,9 +5,13 @@
  */
 import type { Clock, Logger, MessageTransport, MonotonicMs, NodeId } from '@mycelium/interface'
 import type { RaftMember } from '@mycelium/raft'
-import { MACHINE_PROBES, MACHINE_QUIET_MS } from '../constants.ts'
 import { type GroupStatus, nodeOf } from '../core/membership/leader-membership.ts'
 import type { WitnessVoters } from '../witness/witness-voters.ts'
+
+/** How long a heartbeat or its response may be overdue before the sender's machine is probed. */
+const MACHINE_QUIET_MS = 30
+/** The unanswered probes after which a machine is down: 250 ms after its last message. */
+const MACHINE_PROBES = 3
 
 /**
  * Watches another node's machine until `signal` aborts. After `quietMs` without a message it sends

@@ -2,7 +2,6 @@ import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { RaftMember } from '@mycelium/raft'
 import type { LocalServer } from '../client/ports.ts'
 import { WakeTimer } from '../client/wake-timer.ts'
-import { EARLY_TICK_MS } from '../constants.ts'
 import { nodeOf } from '../core/membership/leader-membership.ts'
 import type {
   Command,
@@ -15,6 +14,12 @@ import { NotKeeperError } from '../errors.ts'
 import { LeaseSwitch } from '../leases/lease-switch.ts'
 import { encodeCommand } from '../wire.ts'
 import type { ReplicaDeps } from './replica-init.ts'
+
+/**
+ * How long after a tick a message may cause the next. The ticks then fall into step with Raft's
+ * heartbeats. A lower value gets there sooner, but causes more ticks under load.
+ */
+const EARLY_TICK_MS = 70
 
 /**
  * Runs a {@link PrimaryServer} on a Raft member. It gives the server its timer and its links to the

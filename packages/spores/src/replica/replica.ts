@@ -10,7 +10,6 @@ import {
   type RaftStatus,
 } from '@mycelium/raft'
 import { successorOf } from '@mycelium/raft/core'
-import { DISK_HUNG_MS, PLAN_EVERY_MS } from '../constants.ts'
 import { EXTENDED_SNAPSHOT_BYTES_MAX } from '../core/state/extensions-snapshot.ts'
 import { type GroupStatus, LeaderMembership, nodeOf } from '../core/membership/leader-membership.ts'
 import type { CommandResult, MembersView } from '../core/protocol/model.ts'
@@ -24,6 +23,14 @@ import type { OwnGroup } from '../group/rival-groups.ts'
 import { WitnessVoters } from '../witness/witness-voters.ts'
 import type { ReplicaDeps, ReplicaInit } from './replica-init.ts'
 import { ReplicaServer } from './replica-server.ts'
+
+/** The interval between the leader's checks of who should vote. */
+const PLAN_EVERY_MS = 1_000
+/**
+ * How long a replica's log may store nothing before it reports a hung disk to operators. An SD
+ * card's pause of a few seconds need not count.
+ */
+export const DISK_HUNG_MS = 5_000
 
 /** One node's replica of the shared state: a Raft voter or learner. */
 export class Replica implements AsyncDisposable {

@@ -5,7 +5,7 @@ import { requestDenial } from '../core/server/client-rights.ts'
 import { isSurelyRefused } from '../core/client/client-session.ts'
 import { dataBytesOf, fitAnswers } from '../core/protocol/fit-responses.ts'
 import type { PrimaryAnswer, PrimaryRequest } from '../core/protocol/model.ts'
-import { failed } from '../core/protocol/outcomes.ts'
+import { failed, NOT_LEADER } from '../core/protocol/outcomes.ts'
 import type { AskedRequest } from '../core/server/primary-server.ts'
 import { decodeRequests, encodeAnswers } from '../wire.ts'
 import {
@@ -17,7 +17,6 @@ import {
 } from './client-limits.ts'
 
 const BUSY = failed({ code: 'busy' })
-const NOT_LEADER = failed({ code: 'not-leader' })
 const MINUTE_MS = 60_000
 
 export interface ClientRequestsDeps {

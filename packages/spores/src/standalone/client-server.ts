@@ -98,7 +98,7 @@ export class ClientServer {
     const { clock, primary } = this.#deps
     const requests = new ClientRequests({
       clock,
-      serve: (asked, signal) => primary.serve(link.peer, asked, signal),
+      serve: (asked, signal) => primary.local.serve(link.peer, asked, signal),
       isBehind: () => link.isFull,
       getsChanges: () => this.#getsChanges(),
       polls: this.#polls,
@@ -114,7 +114,7 @@ export class ClientServer {
 
   /** A learner never campaigns, so it remembers a leader from which it is cut off. */
   #getsChanges(): boolean {
-    const { leader } = this.#deps.primary
+    const leader = this.#deps.primary.local.replica?.server.leader
     if (leader === undefined || this.#init.isRemoved()) return false
     return leader === this.#init.self || this.#deps.links.peers().includes(leader)
   }

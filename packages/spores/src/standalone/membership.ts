@@ -10,7 +10,7 @@ import { addressIn, parseAddress, type StoreConfig } from './store-config.ts'
 import { witnessIdOf } from './store-witness.ts'
 
 export interface MembershipDeps extends Pick<RosterDeps, 'clock'> {
-  readonly primary: () => Pick<ServingPrimary, 'ownGroup' | 'status'>
+  readonly primary: () => Pick<ServingPrimary, 'local' | 'status'>
   readonly logger: Logger
   readonly keys: MemberKeys
   readonly channels: Pick<TlsChannels, 'setPeers'>
@@ -45,7 +45,7 @@ export function createMembership(
       logger,
       transport,
       link,
-      ownGroup: () => primary().ownGroup(),
+      ownGroup: () => primary().local.replica?.ownGroup,
       status: () => primary().status(),
     },
     { list: init.members, witness: init.witness && witnessIdOf(init.witness) },

@@ -21,7 +21,7 @@ const FILE_BYTES_MAX = 2 ** 31 - 1
 export interface BackupDeps {
   readonly clock: Clock
   readonly self: NodeId
-  readonly primary: Pick<ServingPrimary, 'capture' | 'status' | 'whileClosed'>
+  readonly primary: Pick<ServingPrimary, 'capture' | 'local' | 'status'>
   readonly roster: Pick<Roster, 'settled'>
   /** An older member would not tell when it has followed, and may not understand the state. */
   readonly refuseOlder: () => Promise<void>
@@ -100,7 +100,7 @@ async function restart(
 ): Promise<Revision> {
   const signal = signalOf(options)
   await unlessAborted(joining.then(refuseOlder), signal)
-  const { revision } = await primary.whileClosed(async (folder) => {
+  const { revision } = await primary.local.whileClosed(async (folder) => {
     signal.throwIfAborted()
     const generation = newGeneration(createSystemRandom(), clock.unixMs())
     return await restoreGroup({}, { folder, self, state: await stateOf(folder), generation })

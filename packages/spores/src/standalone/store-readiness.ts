@@ -2,7 +2,7 @@
 import { type AbortOptions, checkRange } from '@mycelium/interface'
 import { ABORT_OPTIONS, checkOptions, checkType } from '@mycelium/interface/arguments'
 import { READY_OPTIONS } from '../client/primary-ready.ts'
-import type { Primary } from '../primary/primary.ts'
+import type { Primary } from '../primary/primary-types.ts'
 import type { Roster } from './roster.ts'
 import type { Store } from './store-types.ts'
 

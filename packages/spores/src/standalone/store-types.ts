@@ -14,7 +14,7 @@ import type {
 import type { FencedCalls, FencedWork } from '../calls/fenced-writes.ts'
 import type { LockOptions } from '../calls/lock.ts'
 import type { PrimaryStatus } from '../primary/primary-status.ts'
-import type { ReadyOptions } from '../primary/primary-types.ts'
+import type { ReadyOptions } from '../client/primary-ready.ts'
 import type { KeyCalls } from '../calls/key-types.ts'
 
 /** `signal` cancels the opening, and has no effect on the open store. */

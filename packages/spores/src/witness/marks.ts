@@ -7,10 +7,16 @@ import { join } from 'node:path'
 import { replaceFile } from '@mycelium/disk'
 import type { Logger } from '@mycelium/interface'
 import { ByteWriter, type RaftId } from '@mycelium/raft/core'
-import { MARKS_MAX, MESSAGE_BYTES_MAX, RECORD_BYTES_MAX } from '../constants.ts'
+import { MESSAGE_BYTES_MAX, RECORD_BYTES_MAX } from '../constants.ts'
 import { NAME_BOUNDS } from '../core/protocol/response-codec.ts'
-import { decodeAll } from '../wire.ts'
+import { decodeAll } from '../core/protocol/operation-codec.ts'
 import type { RecordBytes } from './record-wire.ts'
+
+/**
+ * The number of witness voters whose newest record a node stores. At most two vote; the rest cover
+ * restarts.
+ */
+export const MARKS_MAX = 8
 
 export interface Marks {
   get(third: RaftId): RecordBytes | undefined

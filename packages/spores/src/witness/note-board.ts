@@ -1,10 +1,14 @@
 import type { Clock, Logger, MessageTransport, MonotonicMs, NodeId } from '@mycelium/interface'
 import type { RaftId } from '@mycelium/raft'
-import { NOTE_EVERY_MS, NOTE_FRESH_MS } from '../constants.ts'
 import { nodeOf } from '../core/membership/leader-membership.ts'
 import type { SeatReport } from '../core/witness/pair-standing.ts'
 import { SporesWireError } from '../errors.ts'
 import { decodeNote, encodeNote, isSameNews, type Note } from './note-wire.ts'
+
+/** The interval at which a replica repeats an unchanged note. */
+const NOTE_EVERY_MS = 1_000
+/** How long a note is valid. */
+const NOTE_FRESH_MS = 3 * NOTE_EVERY_MS
 
 export interface NoteBoardDeps {
   readonly clock: Clock

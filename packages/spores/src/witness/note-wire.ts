@@ -8,7 +8,7 @@ import { type ByteReader, ByteWriter, type RaftId } from '@mycelium/raft/core'
 import { MESSAGE_BYTES_MAX, WITNESSES_MAX, RECORD_BYTES_MAX } from '../constants.ts'
 import { NAME_BOUNDS } from '../core/protocol/response-codec.ts'
 import { type SeatReport, TROUBLES, VOTE_STATES } from '../core/witness/pair-standing.ts'
-import { decodeAll } from '../wire.ts'
+import { decodeAll } from '../core/protocol/operation-codec.ts'
 
 export interface Note {
   /** The sender's Raft id, whose disk belongs to one group. */

@@ -2,7 +2,6 @@
 import type { AbortOptions, Clock, Place } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { withTimeout } from '@mycelium/interface/system'
-import { WITNESS_CALL_MS_MAX, RECORDS_AT_ONCE_MAX } from '../constants.ts'
 import type { VoteRecord } from '../core/witness/witness-vote.ts'
 import type { Trouble } from '../core/witness/pair-standing.ts'
 import type { WitnessCall } from '../core/witness/slowest-call.ts'
@@ -10,6 +9,11 @@ import { addressOf } from '../core/witness/witness-names.ts'
 import type { ThirdDeps } from './witness-types.ts'
 import { ERROR_CHARS_MAX } from './note-wire.ts'
 import { type Pairing, pathOf, readVote, signVote, type StoredRecord } from './record-wire.ts'
+
+/** The timeout of one call to a witness. It is longer than sleeping disks take to spin up. */
+const WITNESS_CALL_MS_MAX = 15_000
+/** The maximum number of records that one poll reads or recreates. The next poll continues. */
+const RECORDS_AT_ONCE_MAX = 256
 
 export interface RecordFolderDeps extends ThirdDeps {
   readonly clock: Clock

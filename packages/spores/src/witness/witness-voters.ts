@@ -5,13 +5,7 @@
  */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { EntryId, Message, RaftId, RaftMember, RaftStatus, ThirdVoter } from '@mycelium/raft'
-import {
-  HAND_OVER_PATIENCE_MS,
-  LEADER_HEAD_START_MS,
-  LEAVE_MS_MAX,
-  WITNESS_CHECK_MS_MAX,
-  WITNESSES_MAX,
-} from '../constants.ts'
+import { LEADER_HEAD_START_MS, WITNESS_SILENT_MS, WITNESSES_MAX } from '../constants.ts'
 import { nodeOf, type WitnessPort } from '../core/membership/leader-membership.ts'
 import { type PairSide, type PairStanding, standingOf } from '../core/witness/pair-standing.ts'
 import {
@@ -32,6 +26,18 @@ import {
 import { NoteBoard, type NoteBoardDeps } from './note-board.ts'
 import type { Note } from './note-wire.ts'
 import { randomName, Seat, type SeatDeps } from './witness-voter.ts'
+
+/**
+ * The timeout of a check. It also waits for the other machine, which may report a silent witness.
+ */
+const WITNESS_CHECK_MS_MAX = WITNESS_SILENT_MS + 500
+/**
+ * How long the leader of a pair, whose disk hangs, waits for the other machine to take the
+ * witness's vote before it hands over. An older release takes it only from a silent machine.
+ */
+const HAND_OVER_PATIENCE_MS = 3_000
+/** The longest that a stopping replica waits to release the vote. */
+const LEAVE_MS_MAX = 2_000
 
 export interface WitnessVotersDeps extends Omit<SeatDeps, 'taken' | 'visited'>, NoteBoardDeps {
   readonly member: () => Pick<

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import type { AbortOptions } from '@mycelium/interface'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { LOCK_CALLERS_MAX } from '../../src/constants.ts'
+import { LOCK_CALLERS_MAX } from '../../src/calls/lock-queues.ts'
 import { createSimpleCalls } from '../../src/index.ts'
 import { type HeldLock, Locks } from '../../src/calls/lock.ts'
 import { TestGroup } from '../client/group-kit.ts'

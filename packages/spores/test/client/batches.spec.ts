@@ -1,11 +1,7 @@
 /** Tests how a client batches its calls into messages. */
 import { describe, expect, it } from 'vitest'
-import {
-  CALLS_WAITING_MAX,
-  MESSAGE_BYTES_MAX,
-  REQUESTS_MAX,
-  SESSION_WINDOW,
-} from '../../src/constants.ts'
+import { CALLS_WAITING_MAX, MESSAGE_BYTES_MAX, REQUESTS_MAX } from '../../src/constants.ts'
+import { SESSION_WINDOW } from '../../src/core/client/client-session.ts'
 import type { PrimaryAnswer } from '../../src/core/protocol/model.ts'
 import { A, ScriptedMembers } from './scripted-members.ts'
 

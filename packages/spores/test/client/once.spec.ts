@@ -1,12 +1,8 @@
 /** Tests that a client's retries execute an operation at most once. */
 import type { NodeId } from '@mycelium/interface'
 import { describe, expect, it } from 'vitest'
-import {
-  BATCH_TIMEOUT_MS,
-  CALL_TIMEOUT_MS,
-  LEADER_SILENT_MS,
-  PAUSE_MS_MIN,
-} from '../../src/constants.ts'
+import { BATCH_TIMEOUT_MS, LEADER_SILENT_MS } from '../../src/client/batch-lane.ts'
+import { CALL_TIMEOUT_MS, PAUSE_MS_MIN } from '../../src/constants.ts'
 import type { PrimaryAnswer, PrimaryRequest } from '../../src/core/protocol/model.ts'
 import { A, B, C, failed, ScriptedMembers, transacted } from './scripted-members.ts'
 

@@ -1,7 +1,12 @@
 import { KeyValueUnavailableError, type Revision, WATCH_UNREAD_MAX } from '@mycelium/interface'
 import { describe, expect, it } from 'vitest'
-import { type Changes, WatchFeed, type WatchPorts } from '../../src/client/watch-feed.ts'
-import { WATCH_BURST_BATCHES, WATCH_UNREAD_BYTES_MAX } from '../../src/constants.ts'
+import {
+  type Changes,
+  WATCH_BURST_BATCHES,
+  WATCH_UNREAD_BYTES_MAX,
+  WatchFeed,
+  type WatchPorts,
+} from '../../src/client/watch-feed.ts'
 import type { ChangeBatch } from '../../src/core/protocol/model.ts'
 
 /** A growing history that a watch reads through its ports. */

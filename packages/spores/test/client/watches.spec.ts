@@ -1,6 +1,7 @@
 import type { NodeId, WatchBatch } from '@mycelium/interface'
 import { describe, expect, it } from 'vitest'
-import { POLL_EVERY_MS, POLL_GRACE_MS, POLL_WAIT_MS } from '../../src/constants.ts'
+import { POLL_EVERY_MS } from '../../src/constants.ts'
+import { POLL_GRACE_MS, POLL_WAIT_MS } from '../../src/client/watch-poller.ts'
 import type { PrimaryAnswer, PrimaryRequest } from '../../src/core/protocol/model.ts'
 import { A, B, C, failed, ScriptedMembers, SELF } from './scripted-members.ts'
 

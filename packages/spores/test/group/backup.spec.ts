@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto'
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { packBackup, unpackBackup } from '../../src/group/backup.ts'
-import { BACKUP_BYTES_MAX, SNAPSHOT_BYTES_MAX } from '../../src/constants.ts'
+import { BACKUP_BYTES_MAX, packBackup, unpackBackup } from '../../src/group/backup.ts'
+import { SNAPSHOT_BYTES_MAX } from '../../src/constants.ts'
 import { type BackupHead, BackupDamagedError } from '../../src/index.ts'
 
 const HASH_BYTES = 32

@@ -3,9 +3,9 @@ import {
   LEASE_BEAT_MS,
   LEASE_LINK_TIMEOUT_MS,
   LEASE_RELIABLE_BEAT_MS,
-  LEASE_SILENT_MS,
   LEASE_WELCOME_MS,
-} from '../../src/constants.ts'
+} from '../../src/leases/leader-link.ts'
+import { LEASE_SILENT_MS } from '../../src/leases/lease-switch.ts'
 import { LeaseLoop } from '../../src/leases/lease-loopback.ts'
 import { encodeLeaseMessage } from '../../src/leases/lease-wire.ts'
 import { A, B, Member, reply, Scene, SELF } from './link-scene.ts'

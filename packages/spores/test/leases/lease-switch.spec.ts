@@ -2,12 +2,9 @@ import type { NodeId } from '@mycelium/interface'
 import { createVirtualClock } from '@mycelium/simulator'
 import { describe, expect, it } from 'vitest'
 import type { LeaseTransport } from '../../src/client/ports.ts'
-import {
-  EPOCHS_PER_GENERATION,
-  LEASE_BEAT_MS,
-  LEASE_CLIENTS_MAX,
-  LEASE_SILENT_MS,
-} from '../../src/constants.ts'
+import { EPOCHS_PER_GENERATION, LEASE_CLIENTS_MAX } from '../../src/constants.ts'
+import { LEASE_BEAT_MS } from '../../src/leases/leader-link.ts'
+import { LEASE_SILENT_MS } from '../../src/leases/lease-switch.ts'
 import { decodeLeaseMessage, encodeLeaseMessage } from '../../src/leases/lease-wire.ts'
 import { A, B, Member, reply, Scene, SELF } from './link-scene.ts'
 import { token } from '../core/server/leader-leases-kit.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { DISK_HUNG_MS } from '../../src/constants.ts'
+import { DISK_HUNG_MS } from '../../src/replica/replica.ts'
 import { statusOf } from '../../src/primary/primary-status.ts'
 import { TestGroup } from '../client/group-kit.ts'
 import { put } from '../core/state/state-kit.ts'

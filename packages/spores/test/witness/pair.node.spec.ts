@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { createSystemClock } from '@mycelium/identity'
 import { createMemoryPlace, createMemoryTransports } from '@mycelium/interface/testing'
 import { expect, it, onTestFinished } from 'vitest'
-import { MARKS_MAX, MESSAGE_BYTES_MAX } from '../../src/constants.ts'
+import { MARKS_MAX, openMarks } from '../../src/witness/marks.ts'
+import { MESSAGE_BYTES_MAX } from '../../src/constants.ts'
 import { createPrimary, foundGroup, OPEN_POLICY } from '../../src/index.ts'
-import { openMarks } from '../../src/witness/marks.ts'
 import { crypto, networkOf, signingNode } from '../signers.ts'
 
 const PATIENCE = { timeout: 60_000 }

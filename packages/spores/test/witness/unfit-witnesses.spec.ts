@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Machine } from '../../sim/pair/machine.ts'
 import type { SimWitness } from '../../sim/pair/sim-witness.ts'
-import { POLL_INTERVAL_MS } from '../../src/constants.ts'
+import { POLL_INTERVAL_MS } from '../../src/core/witness/witness-poller.ts'
 import { pathOf } from '../../src/witness/record-wire.ts'
 import { expectNoWrite, planted, type Scene, whole } from './pair-kit.ts'
 

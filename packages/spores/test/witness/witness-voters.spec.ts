@@ -1,6 +1,7 @@
 /** Tests a pair of machines whose third voter is a witness. */
 import { describe, expect, it } from 'vitest'
-import { POLL_INTERVAL_MS, WITNESS_AWAY_MS_MAX } from '../../src/constants.ts'
+import { POLL_INTERVAL_MS } from '../../src/core/witness/witness-poller.ts'
+import { WITNESS_AWAY_MS_MAX } from '../../src/core/witness/witness-offers.ts'
 import { faultsOf } from '../../src/component/state/state-faults.ts'
 import { pairWords } from '../../src/core/witness/status-words.ts'
 import { statusOf } from '../../src/primary/primary-status.ts'

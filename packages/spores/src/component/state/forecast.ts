@@ -2,7 +2,7 @@
 import { isReachable, type NodeContext, NotReadyError } from '@mycelium/component'
 import type { Forecast } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
-import type { Primary } from '../../primary/primary.ts'
+import type { Primary } from '../../primary/primary-types.ts'
 
 const MESSAGE = 'the shared state has no majority, so nothing can fail over or be replaced'
 

@@ -1,9 +1,15 @@
 import type { Membership, NodeType } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
+import { join } from 'node:path'
 
 /** Returns whether nodes of this type replicate the shared state. */
 export function keepsState(nodeType: NodeType): boolean {
   return nodeType === 'sclerotium-dedicated' || nodeType === 'sclerotium-dynamic'
+}
+
+/** Returns the directory of a node's replica of the shared state. */
+export function primaryFolder(dataFolder: string): string {
+  return join(dataFolder, 'raft')
 }
 
 /** The members that may be replicas, according to their certificates when they last connected. */

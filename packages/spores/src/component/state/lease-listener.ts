@@ -1,8 +1,9 @@
 import type { BulkChannel, Bytes, MessageTransportEvents, NodeId } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
 import type { LeaseTransport } from '../../client/ports.ts'
-import { LEASE_MESSAGE_BYTES_MAX } from './constants.ts'
 
+/** The maximum size of a lease message: a frame with a 4 KiB record, plus its header. */
+export const LEASE_MESSAGE_BYTES_MAX = 16_384
 /** The most VM host processes that use leases through one member: five for each of 256 VMs. */
 const DELEGATES_MAX = 1_280
 

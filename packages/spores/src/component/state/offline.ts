@@ -5,10 +5,8 @@ import { importKeys, isUnused } from '../../core/state/import-keys.ts'
 import { BackupDamagedError, NotKeeperError, SporesWireError } from '../../errors.ts'
 import { foundGroup, readOwnState, restoreGroup } from '../../group/founding.ts'
 import { newGeneration } from '../../group/group.ts'
-import type { CommandInput, CommandResult } from './commands.ts'
-import { keepsState } from './known-replicas.ts'
-import { primaryFolder } from './primary-folder.ts'
-import type { STATE_COMMANDS } from './commands.ts'
+import type { CommandInput, CommandResult, STATE_COMMANDS } from './commands.ts'
+import { keepsState, primaryFolder } from './known-replicas.ts'
 
 /** The part of the state component that runs without a daemon. */
 export const OFFLINE_STATE: OfflinePart<typeof STATE_COMMANDS> = {

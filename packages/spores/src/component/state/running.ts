@@ -1,9 +1,9 @@
 import type { DrainHooks, Providing, SharedState, ShutdownHook } from '@mycelium/component'
 import type { NetworkId } from '@mycelium/identity'
 import type { PrimaryStatus } from '../../primary/primary-status.ts'
-import type { Primary, WithKeySpaces } from '../../primary/primary.ts'
+import type { Primary, WithKeySpaces } from '../../primary/primary-types.ts'
 import type { Registry } from '../../discovery/registry.ts'
-import type { CommandResult } from './commands.ts'
+import type { CommandResult, STATE_COMMANDS } from './commands.ts'
 import { checkOf, metricsOf, primaryStatusOf } from './describe.ts'
 import { leaseList, stateHandlers } from './handlers.ts'
 import type { LeaseListener } from './lease-listener.ts'
@@ -13,7 +13,6 @@ import { ServiceDirectory } from './service-directory.ts'
 import type { StateConfig } from './settings.ts'
 import { faultsOf, warningsOf } from './state-faults.ts'
 import { askState, describeFailure, REVOKED } from './state-trouble.ts'
-import type { STATE_COMMANDS } from './commands.ts'
 
 /**
  * The context that `PRIMARY_SERVICE` adds: `StateService` plus what is specific to this package.

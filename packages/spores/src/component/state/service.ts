@@ -1,5 +1,5 @@
 import type { ServiceKey } from '@mycelium/component'
-import type { WithKeySpaces } from '../../primary/primary.ts'
+import type { WithKeySpaces } from '../../primary/primary-types.ts'
 import type { PrimaryState, WithRegistry } from './running.ts'
 import type { StateContext } from './state-manager.ts'
 

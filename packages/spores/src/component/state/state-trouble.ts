@@ -4,7 +4,7 @@ import { diskRefusalOf } from '@mycelium/disk'
 import { KeyValueOutcomeUnknownError, KeyValueUnavailableError } from '@mycelium/interface'
 import { advise, type Advised, withoutRemedy } from '@mycelium/interface/errors'
 import type { PrimaryStatus } from '../../primary/primary-status.ts'
-import type { Primary } from '../../primary/primary.ts'
+import type { Primary } from '../../primary/primary-types.ts'
 import { remedyOfState } from './words.ts'
 
 export const REVOKED: Advised = advise(

@@ -2,13 +2,19 @@
  * The client's side of at-most-once execution (Ongaro's dissertation, section 6.3). It numbers
  * operations, and decides after each attempt whether to retry or what to tell the caller. No I/O.
  */
-import { SESSION_WINDOW } from '../../constants.ts'
 import type {
   OperationResult,
   PrimaryAnswer,
   PrimaryFailure,
   SessionId,
 } from '../protocol/model.ts'
+
+/**
+ * The maximum number of a client's operations in flight. More fit more into a round trip; fewer
+ * leave less in doubt when a leader fails. The server must be able to keep all their results: see
+ * `SESSION_RESULTS_MAX`.
+ */
+export const SESSION_WINDOW = 256
 
 /** The session's state for one operation, from its first attempt to its end. */
 export interface Ticket {

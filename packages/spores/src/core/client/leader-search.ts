@@ -4,8 +4,10 @@
  * responses.
  */
 import type { MonotonicMs, NodeId, Random } from '@mycelium/interface'
-import { ASK_PATIENCE_MS } from '../../constants.ts'
 import { GrowingPause } from './backoff.ts'
+
+/** How long a leader query may go unanswered before the next node is asked as well. */
+export const ASK_PATIENCE_MS = 50
 
 export class LeaderSearch {
   readonly #pause: GrowingPause

@@ -4,7 +4,7 @@
  */
 import type { KeyValue, MonotonicMs, NodeId } from '@mycelium/interface'
 import type { Membership, MembershipChange } from '@mycelium/raft/core'
-import { CANDIDATE_FRESH_MS, CANDIDATES_MAX, MEMBERS_PREFIX } from '../../constants.ts'
+import { MEMBERS_PREFIX } from '../../constants.ts'
 import type {
   Candidate,
   MembersChange,
@@ -22,6 +22,11 @@ import {
 } from './plan-members.ts'
 import { type Listing, withRemovals } from './plan-removals.ts'
 import { isWitness, machinesOf } from '../witness/witness-names.ts'
+
+/** The maximum number of candidate replicas that the leader tracks. */
+const CANDIDATES_MAX = 256
+/** How long a candidate's offer is valid. Nodes repeat it every few seconds. */
+const CANDIDATE_FRESH_MS = 15_000
 
 /** Raft's view of its members. Only the leader has `progress`. */
 export interface GroupStatus {

@@ -14,14 +14,34 @@ import {
   TRANSACTION_MUTATIONS_MAX,
   VALUE_BYTES_MAX,
 } from '@mycelium/interface'
-import { type ByteReader, type ByteWriter, WireError } from '@mycelium/raft/core'
+import { ByteReader, type ByteWriter, WireError } from '@mycelium/raft/core'
 import { OPERATION_BYTES_MAX, SPACE_CHANGE_BYTES_MAX } from '../../constants.ts'
 import { KEY_TTL_MS_MAX } from './extensions.ts'
 import type { Operation, OperationRefusal, OperationResult } from './model.ts'
+import { checkType } from '@mycelium/interface/arguments'
+import { SporesWireError } from '../../errors.ts'
 
 const KEY_BOUNDS = { min: 1, max: KEY_BYTES_MAX } as const
 const PREFIX_BOUNDS = { max: KEY_BYTES_MAX } as const
 const BOUND_BOUNDS = { max: RANGE_BOUND_BYTES_MAX } as const
+
+/**
+ * Decodes with `read`, which must consume all bytes.
+ *
+ * @throws {SporesWireError} `ERR_SPORES_WIRE`
+ */
+export function decodeAll<T>(bytes: Uint8Array, max: number, read: (reader: ByteReader) => T): T {
+  checkType('bytes', bytes, 'bytes')
+  try {
+    const reader = new ByteReader(bytes, max)
+    const value = read(reader)
+    reader.end()
+    return value
+  } catch (error) {
+    if (error instanceof WireError) throw new SporesWireError(error.message, { cause: error })
+    throw error
+  }
+}
 
 // ---- keys and values
 

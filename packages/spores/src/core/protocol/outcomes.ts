@@ -13,6 +13,8 @@ export function failed(why: PrimaryFailure): PrimaryAnswer {
   return { type: 'failed', why }
 }
 
+export const NOT_LEADER: PrimaryAnswer = failed({ code: 'not-leader' })
+
 /** The response to a node whose type may not be a replica. */
 export const NOT_REPLICA: PrimaryAnswer = failed({
   code: 'denied',

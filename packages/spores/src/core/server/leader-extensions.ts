@@ -5,7 +5,7 @@
  */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import type { Command, PrimaryAnswer } from '../protocol/model.ts'
-import { failed } from '../protocol/outcomes.ts'
+import { NOT_LEADER } from '../protocol/outcomes.ts'
 import { ExtensionsGate, type GatePorts } from './extensions-gate.ts'
 import type { StoreOperation } from '../protocol/extensions.ts'
 
@@ -60,7 +60,7 @@ export class LeaderExtensions {
   /** Answers a request for the extensions. See {@link ExtensionsGate.open}. */
   request(isWanted: boolean, now: MonotonicMs): PrimaryAnswer {
     if (!isWanted) return { type: 'done' }
-    return this.#offsetMs === undefined ? failed({ code: 'not-leader' }) : this.#gate.open(now)
+    return this.#offsetMs === undefined ? NOT_LEADER : this.#gate.open(now)
   }
 
   /** Returns the operation with the store's time, or undefined if it has to be retried. */

@@ -9,6 +9,7 @@ import type { Command, PrimaryAnswer, PrimaryRequest } from '../protocol/model.t
 import { TtlClocks } from './ttl-clocks.ts'
 import { encodeSpaceChange } from '../spaces/change-codec.ts'
 import type { Spaces } from '../spaces/spaces.ts'
+import { NOT_LEADER } from '../protocol/outcomes.ts'
 
 export type SpacesRequest = Extract<PrimaryRequest, { type: 'spaces' | 'space-lease' }>
 
@@ -24,7 +25,6 @@ export interface LeaderSpacesPorts {
 }
 
 const DONE: PrimaryAnswer = { type: 'done' }
-const NOT_LEADER: PrimaryAnswer = { type: 'failed', why: { code: 'not-leader' } }
 
 export class LeaderSpaces {
   readonly #ports: LeaderSpacesPorts

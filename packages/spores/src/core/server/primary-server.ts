@@ -4,7 +4,7 @@
  * While it leads, it also runs the leader's parts: leases, key spaces and extensions.
  */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
-import { RANGE_ITEMS_MAX, SERVER_TICK_MS } from '../../constants.ts'
+import { SERVER_TICK_MS } from '../../constants.ts'
 import type { LeaseClientFrame } from '@mycelium/lease/core'
 import { allowedOperation, type WritePolicy } from './allowed-operation.ts'
 import type { LeaderExtensions } from './leader-extensions.ts'
@@ -24,6 +24,9 @@ import type { LeaderSpaces } from './leader-spaces.ts'
 import { LeaderTtlLeases } from './leader-ttl-leases.ts'
 import { LeaseGate } from './lease-gate.ts'
 import { WatchServer } from './watch-server.ts'
+
+/** The maximum number of items in one range response. The client requests the rest. */
+export const RANGE_ITEMS_MAX = 10_000
 
 export interface ServerDeps {
   readonly state: ServedState

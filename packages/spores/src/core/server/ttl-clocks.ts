@@ -4,8 +4,16 @@
  * whatever the clocks say.
  */
 import type { MonotonicMs } from '@mycelium/interface'
-import { TTL_CLOCKS_MAX, TTL_ENDS_AT_ONCE_MAX } from '../../constants.ts'
 import type { LeaseId } from '../protocol/model.ts'
+import { LEASES_MAX } from '../../constants.ts'
+
+/** The maximum number of TTL lease expiries proposed in one turn. The rest follow in the next. */
+export const TTL_ENDS_AT_ONCE_MAX = 256
+/**
+ * The maximum number of lease deadlines that the leader tracks before it purges those of revoked
+ * leases. It is twice the lease limit, so a purge happens once in that many grants.
+ */
+export const TTL_CLOCKS_MAX: number = 2 * LEASES_MAX
 
 export class TtlClocks {
   readonly #isThere: (id: LeaseId) => boolean

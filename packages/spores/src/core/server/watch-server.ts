@@ -2,7 +2,7 @@
 import type { KeyRange, MonotonicMs, Revision } from '@mycelium/interface'
 import { POLL_WAIT_MS_MAX } from '../../constants.ts'
 import type { PrimaryAnswer, PrimaryRequest } from '../protocol/model.ts'
-import { failed } from '../protocol/outcomes.ts'
+import { failed, NOT_LEADER } from '../protocol/outcomes.ts'
 import { Pollers } from './pollers.ts'
 import type { ServedState } from './server-ports.ts'
 
@@ -27,7 +27,7 @@ export class WatchServer {
     { range, from, waitMs }: Extract<PrimaryRequest, { type: 'poll' }>,
     now: MonotonicMs,
   ): PrimaryAnswer | undefined {
-    if (this.#isBehind) return failed({ code: 'not-leader' })
+    if (this.#isBehind) return NOT_LEADER
     const found = this.#changes(range, from)
     const isNews = found.type !== 'changes' || found.batches.length > 0
     const until = now + Math.min(waitMs, POLL_WAIT_MS_MAX)
@@ -64,8 +64,7 @@ export class WatchServer {
   setBehind(isBehind: boolean): void {
     this.#isBehind = isBehind
     if (!isBehind) return
-    for (const { key } of this.#pollers.takeLate(Infinity))
-      this.#answer(key, failed({ code: 'not-leader' }))
+    for (const { key } of this.#pollers.takeLate(Infinity)) this.#answer(key, NOT_LEADER)
   }
 
   /** Answers the polls whose range has changed. */

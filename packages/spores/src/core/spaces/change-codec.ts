@@ -1,13 +1,12 @@
 /** The encoding of changes to key spaces. See `wire.ts`. */
 import { type ByteReader, ByteWriter, type TextBounds, WireError } from '@mycelium/raft/core'
-import {
-  SPACE_CHANGE_BYTES_MAX,
-  SPACE_DEPTH_MAX,
-  SPACE_STEPS_MAX,
-  SPACE_TTL_SECONDS_MAX,
-} from '../../constants.ts'
+import { SPACE_CHANGE_BYTES_MAX, SPACE_TTL_SECONDS_MAX } from '../../constants.ts'
 import type { SpaceChange, SpaceCompare, SpaceRange, SpaceStep, SpaceTransaction } from './model.ts'
 
+/** The maximum number of comparisons, and of steps in each branch, of one transaction. */
+const SPACE_STEPS_MAX = 128
+/** The maximum nesting depth of transactions. */
+const SPACE_DEPTH_MAX = 64
 export const SPACE_NAME_BOUNDS: TextBounds = { min: 1, max: 64 }
 /** A key is limited only by the size of the whole change. */
 export const SPACE_KEY_BOUNDS: TextBounds = { max: Number.MAX_SAFE_INTEGER }

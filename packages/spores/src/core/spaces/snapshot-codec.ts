@@ -11,18 +11,12 @@ import { ownedBytes } from '../collections/owned-bytes.ts'
 import { readSigned, SPACE_KEY_BOUNDS, SPACE_NAME_BOUNDS, writeSigned } from './change-codec.ts'
 import { deletionOf, type NewItem, type SpaceImage } from './space.ts'
 import type { SpacesImage } from './spaces.ts'
+import type { Chunks, ChunkWriter } from '../protocol/chunk-writer.ts'
 
-/** A chunked output. `take` yields the buffer if it fills a chunk, and then replaces `writer`. */
-interface Parts {
-  readonly writer: ByteWriter
-  take(): Generator<Uint8Array, void, void>
-}
-
-export function* writeSpaces(parts: Parts, image: SpacesImage): Generator<Uint8Array, void, void> {
-  parts.writer.bigint(image.lastSerial)
-  parts.writer.number(image.spaces.length)
+export function* writeSpaces(writer: ChunkWriter, image: SpacesImage): Chunks {
+  writer.bigint(image.lastSerial)
+  writer.number(image.spaces.length)
   for (const [name, { compactRevision, leases, base, revisions }] of image.spaces) {
-    const { writer } = parts
     writer.text(name, SPACE_NAME_BOUNDS)
     writer.number(compactRevision)
     writer.list(LEASES_MAX, leases, ({ id, serial, ttlSeconds }) => {
@@ -32,16 +26,16 @@ export function* writeSpaces(parts: Parts, image: SpacesImage): Generator<Uint8A
     })
     writer.number(base.length)
     for (const item of base) {
-      parts.writer.number(item.modRevision)
-      writeItem(parts.writer, item)
-      yield* parts.take()
+      writer.number(item.modRevision)
+      writeItem(writer, item)
+      yield* writer.takeChunk()
     }
-    parts.writer.number(revisions.length)
+    writer.number(revisions.length)
     for (const items of revisions) {
-      parts.writer.number(items.length)
+      writer.number(items.length)
       for (const item of items) {
-        writeItem(parts.writer, item)
-        yield* parts.take()
+        writeItem(writer, item)
+        yield* writer.takeChunk()
       }
     }
   }

@@ -1,18 +1,21 @@
 /** The set of key spaces, which is part of the replicated state. */
-import {
-  LEASES_MAX,
-  SPACE_BYTES_MAX,
-  SPACE_ITEM_BYTES_MAX,
-  SPACES_BYTES_MAX,
-  SPACES_MAX,
-} from '../../constants.ts'
+import { LEASES_MAX, SPACES_MAX } from '../../constants.ts'
 import { SporesWireError } from '../../errors.ts'
-import { decodeAll } from '../../wire.ts'
+import { decodeAll } from '../protocol/operation-codec.ts'
 import { compareKeys } from '../collections/key-order.ts'
 import { type AddressedChange, readSpaceChanges } from './change-codec.ts'
 import type { SpaceChange, SpaceOutcome, SpacesObserver } from './model.ts'
 import { deletionOf, Space, type SpaceImage } from './space.ts'
 import { resultOf, transact } from './transact.ts'
+
+/** The quota for one key space's current items, with `ITEM_OVERHEAD_BYTES` for each. */
+const SPACE_ITEM_BYTES_MAX = 64 * 2 ** 20
+/** The maximum size of a key space with its history. Beyond it the oldest history is compacted. */
+const SPACE_BYTES_MAX = 80 * 2 ** 20
+/**
+ * The maximum size of all key spaces. Two full ones, a few small ones and the rest fit a snapshot.
+ */
+const SPACES_BYTES_MAX = 164 * 2 ** 20
 
 export interface SpaceLimits {
   /** The quota for one space's current items. A put beyond it is refused. */

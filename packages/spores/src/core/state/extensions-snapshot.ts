@@ -1,6 +1,7 @@
 /** The part of a snapshot that holds the extensions of a store. */
-import type { ByteReader, ByteWriter } from '@mycelium/raft/core'
+import type { ByteReader } from '@mycelium/raft/core'
 import { type Extensions, QUOTA_BYTES_MAX } from '../protocol/extensions.ts'
+import type { Chunks, ChunkWriter } from '../protocol/chunk-writer.ts'
 
 /** The first byte of a snapshot with extensions. Until they are enabled, older releases read it. */
 export const VERSION_WITH_EXTENSIONS = 3
@@ -13,23 +14,17 @@ export interface ExtensionsImage extends Extensions {
   readonly expiries: readonly number[]
 }
 
-interface Parts {
-  readonly writer: ByteWriter
-  take(): Iterable<Uint8Array>
-}
-
 /** The number of expiry times that are written between two checks for a full chunk. */
 const EXPIRIES_AT_ONCE = 1_024
 
-export function* writeExtensions(parts: Parts, image: ExtensionsImage): Generator<Uint8Array> {
+export function* writeExtensions(writer: ChunkWriter, image: ExtensionsImage): Chunks {
   const { timeMs, quotaBytes, expiries } = image
-  parts.writer.number(timeMs)
-  parts.writer.optional(quotaBytes, (bytes) => parts.writer.number(bytes))
-  parts.writer.number(expiries.length)
+  writer.number(timeMs)
+  writer.optional(quotaBytes, (bytes) => writer.number(bytes))
+  writer.number(expiries.length)
   for (let at = 0; at < expiries.length; at += EXPIRIES_AT_ONCE) {
-    for (const expiresAt of expiries.slice(at, at + EXPIRIES_AT_ONCE))
-      parts.writer.number(expiresAt)
-    yield* parts.take()
+    for (const expiresAt of expiries.slice(at, at + EXPIRIES_AT_ONCE)) writer.number(expiresAt)
+    yield* writer.takeChunk()
   }
 }
 

@@ -3,13 +3,7 @@
  * compacted. Returned objects are immutable.
  */
 import { type KeyRange, type KeyValue, RANGE_BYTES_MAX } from '@mycelium/interface'
-import {
-  CHANGE_BATCHES_MAX,
-  CHANGE_OVERHEAD_BYTES,
-  HISTORY_BYTES_MAX,
-  HISTORY_REVISIONS_MAX,
-  ITEM_OVERHEAD_BYTES,
-} from '../../constants.ts'
+import { CHANGE_BATCHES_MAX, CHANGE_OVERHEAD_BYTES, ITEM_OVERHEAD_BYTES } from '../../constants.ts'
 import { SporesWireError } from '../../errors.ts'
 import { type Expiring, ExpiryHeap } from './expiry-heap.ts'
 import { Fifo } from '../collections/fifo.ts'
@@ -17,6 +11,18 @@ import { isInRange, keyBytesOf, startOf } from '../collections/key-order.ts'
 import { changeOf, createVersion, itemOf, type Version, versionAt } from './key-version.ts'
 import type { ChangeBatch } from '../protocol/model.ts'
 import { OrderedMap } from '../collections/ordered-map.ts'
+
+/**
+ * The number of revisions kept as history. More lets watches resume after longer breaks and keeps
+ * paged reads valid longer; fewer saves memory and snapshot size. At 100 changes a second it covers
+ * 100 s, many times the length of an election or a restart.
+ */
+export const HISTORY_REVISIONS_MAX = 10_000
+/**
+ * The maximum size of the history: the keys, values and `CHANGE_OVERHEAD_BYTES` of all
+ * changes.
+ */
+export const HISTORY_BYTES_MAX: number = 16 * 2 ** 20
 
 /** What a revision does to one key. */
 export interface KeyEdit {

@@ -1,6 +1,6 @@
 /** The snapshot format of the shared state. Equal states give equal bytes on every replica. */
 import { type KeyValue, KV_TTL_MS_MAX } from '@mycelium/interface'
-import { type ByteReader, ByteWriter, WireError } from '@mycelium/raft/core'
+import { type ByteReader, WireError } from '@mycelium/raft/core'
 import {
   CHANGES_MAX,
   GENERATION_MAX,
@@ -8,9 +8,17 @@ import {
   SESSION_RESULTS_MAX,
   SESSIONS_MAX,
   SNAPSHOT_BYTES_MAX,
-  SNAPSHOT_PART_BYTES,
 } from '../../constants.ts'
-import { decodeAll } from '../../wire.ts'
+import {
+  decodeAll,
+  readItem,
+  readKey,
+  readResult,
+  writeItem,
+  writeKey,
+  writeResult,
+  writeValue,
+} from '../protocol/operation-codec.ts'
 import {
   EXTENDED_SNAPSHOT_BYTES_MAX,
   type ExtensionsImage,
@@ -22,19 +30,11 @@ import { compareKeys, keyBytesOf } from '../collections/key-order.ts'
 import { changeBytes, type HistoryBatch, type HistoryImage } from './key-value-history.ts'
 import type { LeaseId } from '../protocol/model.ts'
 import { NAME_BOUNDS, readCurrent, readNode } from '../protocol/response-codec.ts'
-import {
-  readItem,
-  readKey,
-  readResult,
-  writeItem,
-  writeKey,
-  writeResult,
-  writeValue,
-} from '../protocol/operation-codec.ts'
 import type { SessionImage } from './sessions.ts'
 import { readSpaces, writeSpaces } from '../spaces/snapshot-codec.ts'
 import type { SpacesImage } from '../spaces/spaces.ts'
 import type { TtlLeaseImage } from './ttl-leases.ts'
+import { type Chunks, ChunkWriter } from '../protocol/chunk-writer.ts'
 
 /** The format version, which is a snapshot's first byte. */
 const VERSION = 1
@@ -60,92 +60,75 @@ export interface PrimaryImage {
 
 // ---- writing
 
-type PartGenerator = Generator<Uint8Array, void, void>
-
-/** Lazily yields chunks of about {@link SNAPSHOT_PART_BYTES}, exceeding it by at most one item. */
-export function* encodeSnapshot(image: PrimaryImage): PartGenerator {
-  const parts = new Parts()
+/** Lazily yields chunks of about `SNAPSHOT_PART_BYTES`, exceeding it by at most one item. */
+export function* encodeSnapshot(image: PrimaryImage): Chunks {
+  const writer = new ChunkWriter()
   const version = image.spaces ? VERSION_WITH_SPACES : VERSION
-  parts.writer.number(image.extensions ? VERSION_WITH_EXTENSIONS : version)
+  writer.number(image.extensions ? VERSION_WITH_EXTENSIONS : version)
   if (image.extensions) {
-    yield* writeExtensions(parts, image.extensions)
-    parts.writer.number(version)
+    yield* writeExtensions(writer, image.extensions)
+    writer.number(version)
   }
-  parts.writer.number(image.generation)
-  parts.writer.bigint(image.lastLeaseId)
-  yield* writeHistory(parts, image.history)
-  yield* writeLeases(parts, image.leases)
-  yield* writeSessions(parts, image.sessions)
-  if (image.spaces) yield* writeSpaces(parts, image.spaces)
-  yield parts.writer.result
+  writer.number(image.generation)
+  writer.bigint(image.lastLeaseId)
+  yield* writeHistory(writer, image.history)
+  yield* writeLeases(writer, image.leases)
+  yield* writeSessions(writer, image.sessions)
+  if (image.spaces) yield* writeSpaces(writer, image.spaces)
+  yield writer.result
 }
 
-class Parts {
-  readonly writer: ByteWriter
-
-  constructor() {
-    this.writer = new ByteWriter(2 * SNAPSHOT_PART_BYTES)
-  }
-
-  /** Yields the buffered bytes if they fill a chunk. */
-  *take(): PartGenerator {
-    if (this.writer.length < SNAPSHOT_PART_BYTES) return
-    yield this.writer.result
-    this.writer.clear()
-  }
-}
-
-function* writeHistory(parts: Parts, image: HistoryImage): PartGenerator {
-  parts.writer.number(image.revision)
-  parts.writer.number(image.compactRevision)
-  parts.writer.number(image.base.length)
+function* writeHistory(writer: ChunkWriter, image: HistoryImage): Chunks {
+  writer.number(image.revision)
+  writer.number(image.compactRevision)
+  writer.number(image.base.length)
   for (const item of image.base) {
-    writeItem(parts.writer, item)
-    yield* parts.take()
+    writeItem(writer, item)
+    yield* writer.takeChunk()
   }
   // The number of batches follows from the two revisions.
   for (const { revision, changes } of image.batches) {
-    parts.writer.number(changes.length)
+    writer.number(changes.length)
     for (const { key, current } of changes) {
-      writeKey(parts.writer, key)
-      parts.writer.flag(current !== undefined)
+      writeKey(writer, key)
+      writer.flag(current !== undefined)
       // The values that the compaction revision put are already in the base.
       if (current !== undefined && revision > image.compactRevision) {
-        writeValue(parts.writer, current.value)
-        parts.writer.bigint(current.createRevision)
+        writeValue(writer, current.value)
+        writer.bigint(current.createRevision)
       }
-      yield* parts.take()
+      yield* writer.takeChunk()
     }
   }
 }
 
-function* writeLeases(parts: Parts, leases: readonly TtlLeaseImage[]): PartGenerator {
-  parts.writer.number(leases.length)
+function* writeLeases(writer: ChunkWriter, leases: readonly TtlLeaseImage[]): Chunks {
+  writer.number(leases.length)
   for (const { id, node, ttlMs, keys } of leases) {
-    parts.writer.bigint(id)
-    parts.writer.optional(node, (one) => parts.writer.text(one, NAME_BOUNDS))
-    parts.writer.number(ttlMs)
-    parts.writer.number(keys.length)
+    writer.bigint(id)
+    writer.optional(node, (one) => writer.text(one, NAME_BOUNDS))
+    writer.number(ttlMs)
+    writer.number(keys.length)
     for (const key of keys.toSorted(compareKeys)) {
-      writeKey(parts.writer, key)
-      yield* parts.take()
+      writeKey(writer, key)
+      yield* writer.takeChunk()
     }
   }
 }
 
-function* writeSessions(parts: Parts, sessions: readonly SessionImage[]): PartGenerator {
-  parts.writer.number(sessions.length)
+function* writeSessions(writer: ChunkWriter, sessions: readonly SessionImage[]): Chunks {
+  writer.number(sessions.length)
   for (const { id, node, usedAt, answeredBelow, results } of sessions) {
-    parts.writer.number(id)
-    parts.writer.text(node, NAME_BOUNDS)
-    parts.writer.number(usedAt)
-    parts.writer.number(answeredBelow)
-    parts.writer.number(results.length)
+    writer.number(id)
+    writer.text(node, NAME_BOUNDS)
+    writer.number(usedAt)
+    writer.number(answeredBelow)
+    writer.number(results.length)
     for (const { sequence, result } of results) {
-      parts.writer.number(sequence)
-      writeResult(parts.writer, result)
+      writer.number(sequence)
+      writeResult(writer, result)
     }
-    yield* parts.take()
+    yield* writer.takeChunk()
   }
 }
 

@@ -6,7 +6,6 @@ import type { KeyRange, KeyValue, NodeId, Revision } from '@mycelium/interface'
 import { givenOptions, type Shape } from '@mycelium/interface/arguments'
 import {
   EPOCHS_PER_GENERATION,
-  QUOTA_BYTES,
   REVISIONS_PER_GENERATION,
   SESSIONS_PER_GENERATION,
 } from '../../constants.ts'
@@ -29,6 +28,13 @@ import { decodeSnapshot, digestOf, encodeSnapshot } from './primary-snapshot.ts'
 import { Sessions, type SessionLimits } from './sessions.ts'
 import { Spaces, type SpacesInit } from '../spaces/spaces.ts'
 import { TtlLeases } from './ttl-leases.ts'
+
+/**
+ * The quota for all current keys and values, with `ITEM_OVERHEAD_BYTES` for each. A larger
+ * one allows bigger networks, but every replica holds it all in memory, and one that was down for
+ * long is sent all of it.
+ */
+export const QUOTA_BYTES: number = 64 * 2 ** 20
 
 /** The limits must be equal on all replicas, because they affect the state. */
 export interface PrimaryStateInit {

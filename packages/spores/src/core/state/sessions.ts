@@ -2,9 +2,15 @@
  * Client sessions, which ensure that an operation that is in the log twice is executed once
  * (Ongaro's dissertation, section 6.3). Eviction depends only on the log, so all replicas agree.
  */
-import { RESULTS_MAX, SESSION_RESULTS_MAX, SESSIONS_MAX } from '../../constants.ts'
+import { SESSION_RESULTS_MAX, SESSIONS_MAX } from '../../constants.ts'
 import type { NodeId } from '@mycelium/interface'
 import type { OperationResult, SessionId } from '../protocol/model.ts'
+
+/**
+ * The maximum number of results in all sessions. Beyond it the least recently used session with
+ * results is evicted.
+ */
+const RESULTS_MAX = 262_144
 
 export interface KeptResult {
   readonly sequence: number

@@ -1,8 +1,10 @@
 import type { MonotonicMs } from '@mycelium/interface'
 import type { LogIndex } from '@mycelium/raft/core'
-import { GOOD_BYE_MS, LEADER_HEAD_START_MS, TICK_GAP_MS_MAX } from '../../constants.ts'
+import { LEADER_HEAD_START_MS, TICK_GAP_MS_MAX } from '../../constants.ts'
 import { Stall } from './disk-stall.ts'
 
+/** Messages that arrive this soon after a member's goodbye count as sent before it. */
+const GOOD_BYE_MS = 300
 /**
  * The silence that is tolerated, in election timeouts. The leader reacts first, so that it keeps
  * leading when only the link is cut.

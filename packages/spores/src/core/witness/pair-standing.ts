@@ -1,9 +1,14 @@
 /** Computes which of two machines with a witness may fail, from what each of them reports. */
 import type { NodeId, UnixMs } from '@mycelium/interface'
 import type { RaftId } from '@mycelium/raft/core'
-import { PAIR_LEASE_BASE_MS, PAIR_LEASE_MS_MIN } from '../../constants.ts'
 import type { ProbeReport } from './witness-probes.ts'
 
+/**
+ * The TTL that a lease needs to survive the other machine's failure, besides the witness's latency.
+ */
+const PAIR_LEASE_BASE_MS = 3_000
+/** The TTL of VM leases when the witness is fast. */
+export const PAIR_LEASE_MS_MIN = 3_500
 /**
  * The problems that keep a machine from taking the vote. Their indexes are on the wire: append
  * only.

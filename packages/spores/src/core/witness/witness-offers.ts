@@ -1,6 +1,11 @@
 /** Decides when a pair needs a new witness voter, and at which witnesses to try one. */
-import { OFFER_PATIENCE_MS, WITNESS_AWAY_MS_MAX, RECORDS_LOST_MS } from '../../constants.ts'
+import { OFFER_PATIENCE_MS } from '../../constants.ts'
 import type { SeatReport, Trouble } from './pair-standing.ts'
+
+/** How long a witness may be unusable before the next one replaces it. A NAS restarts in less. */
+export const WITNESS_AWAY_MS_MAX = 600_000
+/** How long records may be missing before it is clear that their holder will not recreate them. */
+const RECORDS_LOST_MS = 5_000
 
 /**
  * Returns whether the current witness voter needs replacing, according to both machines' reports.

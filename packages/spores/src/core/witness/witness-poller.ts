@@ -1,12 +1,17 @@
 import type { MonotonicMs } from '@mycelium/interface'
-import {
-  POLL_INTERVAL_MS,
-  WITNESS_PAUSE_MS_MAX,
-  WITNESS_PAUSE_MS_MIN,
-  WITNESS_SILENT_MS,
-  PROBE_EVERY_MS,
-} from '../../constants.ts'
+import { WITNESS_SILENT_MS } from '../../constants.ts'
 import type { Trouble } from './pair-standing.ts'
+
+/** Between two reads of a working witness. Its loss must be reported within 30 s. */
+export const POLL_INTERVAL_MS = 20_000
+/**
+ * The interval between write probes. Only a write shows that a witness is full, but more frequent
+ * ones would keep a NAS's disks awake.
+ */
+const PROBE_EVERY_MS = 3_600_000
+/** The initial backoff before a witness is retried. It doubles up to the maximum. */
+const WITNESS_PAUSE_MS_MIN = 100
+const WITNESS_PAUSE_MS_MAX = 2_000
 
 /** One access to the witness. `look` reads, `probe` also writes, and `create` creates a record. */
 export type Visit = { readonly at: MonotonicMs } & (

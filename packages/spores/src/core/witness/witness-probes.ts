@@ -4,7 +4,12 @@
  * find it there at once.
  */
 import type { UnixMs } from '@mycelium/interface'
-import { PROBE_DOUBTS_MAX } from '../../constants.ts'
+
+/**
+ * The number of missed stamps that proves separate copies. One proves nothing, since an older write
+ * may land late.
+ */
+const PROBE_DOUBTS_MAX = 3
 
 /** One machine's probe state. The numbers are stamps, and 0 means none yet. */
 export interface ProbeReport {

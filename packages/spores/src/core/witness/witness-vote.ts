@@ -13,7 +13,9 @@
  */
 import type { MonotonicMs, UnixMs } from '@mycelium/interface'
 import type { EntryId, LogIndex, Message, RaftId, Term } from '@mycelium/raft/core'
-import { GIVE_BACK_MS } from '../../constants.ts'
+
+/** The longest that writes wait for the other machine while the vote is being released. */
+export const GIVE_BACK_MS = 1_000
 
 export interface VoteRecord {
   /** The record's position in the list, starting at 1. */

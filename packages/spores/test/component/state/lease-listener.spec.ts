@@ -3,8 +3,10 @@ import { TypedTarget } from '@mycelium/interface/events'
 import { createMemoryChannelPair } from '@mycelium/interface/testing'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import type { LeaseTransport } from '../../../src/client/ports.ts'
-import { LEASE_MESSAGE_BYTES_MAX } from '../../../src/component/state/constants.ts'
-import { LeaseListener } from '../../../src/component/state/lease-listener.ts'
+import {
+  LEASE_MESSAGE_BYTES_MAX,
+  LeaseListener,
+} from '../../../src/component/state/lease-listener.ts'
 
 const HOST = 'a/db' as NodeId
 const NODE = 'b' as NodeId

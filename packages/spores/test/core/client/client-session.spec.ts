@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { SESSION_RESULTS_MAX, SESSION_WINDOW } from '../../../src/constants.ts'
+import { SESSION_RESULTS_MAX } from '../../../src/constants.ts'
 import {
   ClientSession,
   type CopyOutcome,
   newTicket,
+  SESSION_WINDOW,
   type Ticket,
 } from '../../../src/core/client/client-session.ts'
 import type { OperationResult, PrimaryAnswer } from '../../../src/core/protocol/model.ts'

@@ -1,8 +1,8 @@
 import type { NodeId } from '@mycelium/interface'
 import { createSeededRandom } from '@mycelium/simulator'
 import { describe, expect, it } from 'vitest'
-import { ASK_PATIENCE_MS, PAUSE_MS_MAX, PAUSE_MS_MIN, PAUSE_SHARE } from '../../../src/constants.ts'
-import { LeaderSearch } from '../../../src/core/client/leader-search.ts'
+import { ASK_PATIENCE_MS, LeaderSearch } from '../../../src/core/client/leader-search.ts'
+import { PAUSE_MS_MAX, PAUSE_MS_MIN, PAUSE_SHARE } from '../../../src/constants.ts'
 
 const [A, B, C] = ['a', 'b', 'c'] as NodeId[] as [NodeId, NodeId, NodeId]
 const NODES = [A, B, C]

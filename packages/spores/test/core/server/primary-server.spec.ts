@@ -1,6 +1,6 @@
 import type { Mutation } from '@mycelium/interface'
 import { describe, expect, it } from 'vitest'
-import { RANGE_ITEMS_MAX } from '../../../src/constants.ts'
+import { RANGE_ITEMS_MAX } from '../../../src/core/server/primary-server.ts'
 import type { PrimaryAnswer, PrimaryRequest } from '../../../src/core/protocol/model.ts'
 import { CLIENT, GROUP, NOT_LEADER, OTHER, SELF, ServerScene } from './primary-server-kit.ts'
 import { decodeRequests, encodeCommand, encodeRequests } from '../../../src/wire.ts'

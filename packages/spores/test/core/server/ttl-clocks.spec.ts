@@ -1,6 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { TTL_CLOCKS_MAX, TTL_ENDS_AT_ONCE_MAX } from '../../../src/constants.ts'
-import { TtlClocks } from '../../../src/core/server/ttl-clocks.ts'
+import {
+  TTL_CLOCKS_MAX,
+  TTL_ENDS_AT_ONCE_MAX,
+  TtlClocks,
+} from '../../../src/core/server/ttl-clocks.ts'
 
 /** Returns the TTL clocks of leases that exist until the test adds them to `gone`. */
 function clocksOf(

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
+import { CHANGE_OVERHEAD_BYTES } from '../../../src/constants.ts'
 import {
-  CHANGE_OVERHEAD_BYTES,
   HISTORY_BYTES_MAX,
   HISTORY_REVISIONS_MAX,
-} from '../../../src/constants.ts'
+} from '../../../src/core/state/key-value-history.ts'
 import { ALL, bytes, Kit, put, remove, transact } from './state-kit.ts'
 
 describe('history', () => {

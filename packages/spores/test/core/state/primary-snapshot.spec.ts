@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { SNAPSHOT_PART_BYTES } from '../../../src/constants.ts'
+import { SNAPSHOT_PART_BYTES } from '../../../src/core/protocol/chunk-writer.ts'
 import { PrimaryState } from '../../../src/core/state/primary-state.ts'
 import { SporesWireError } from '../../../src/errors.ts'
 import { ALL, bytes, Kit, put, remove, transact, NODE } from './state-kit.ts'

@@ -1,7 +1,11 @@
 /** Tests the witness's vote while one machine of a pair holds it. */
 import { expect, it } from 'vitest'
-import { GIVE_BACK_MS } from '../../../src/constants.ts'
-import { LentVote, NO_ENTRY, type Observation } from '../../../src/core/witness/witness-vote.ts'
+import {
+  GIVE_BACK_MS,
+  LentVote,
+  NO_ENTRY,
+  type Observation,
+} from '../../../src/core/witness/witness-vote.ts'
 
 const TO_THIRD = { from: 'a', to: 'third', term: 2 }
 const APPEND = { ...TO_THIRD, type: 'append', previous: NO_ENTRY, entries: [], commit: 0 } as const

@@ -3,6 +3,11 @@ import { UsageError } from '@mycelium/component'
 import { inOneLine } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 
+/** The maximum size of a value. With its framing it must fit into one admin socket request. */
+export const VALUE_BYTES_MAX = 700_000
+
+/** The maximum size of a backup file: that of a snapshot. Its Base64 still fits into one string. */
+export const BACKUP_BYTES_MAX: number = 256 * 2 ** 20
 /** The maximum size of a user's key in UTF-8, without the prefix that the state adds. */
 export const KEY_BYTES_MAX = 1_000
 

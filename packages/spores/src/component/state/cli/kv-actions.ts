@@ -14,8 +14,16 @@ import type { Command } from 'commander'
 import * as z from 'zod'
 import { runCommand, type CommandOptions, type CommandResult } from '../commands.ts'
 import { WITNESS_CACHE_FILE } from '../../witness-records/constants.ts'
-import { checkKey, isKey, isPrefix, KEY_RULE, PREFIX_RULE, textOf } from './key-text.ts'
-import { BACKUP_BYTES_MAX, VALUE_BYTES_MAX } from './kv-limits.ts'
+import {
+  BACKUP_BYTES_MAX,
+  checkKey,
+  isKey,
+  isPrefix,
+  KEY_RULE,
+  PREFIX_RULE,
+  textOf,
+  VALUE_BYTES_MAX,
+} from './key-text.ts'
 
 interface PutOptions extends NodeOptions {
   readonly file?: string
