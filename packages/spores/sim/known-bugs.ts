@@ -164,7 +164,7 @@ export const KNOWN_BUGS: readonly KnownBug[] = [
   },
   {
     name: 'a deposed leader answers a linearizable read by itself',
-    seed: 30,
+    seed: 23,
     file: SERVER,
     right: 'if (!request.isLinearizable) return',
     wrong: 'if (!request.isLinearizable || this.#leadership.isLeader) return',

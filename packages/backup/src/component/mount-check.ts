@@ -13,7 +13,7 @@ const MISSING_MS = 10_000
 /** How long a check may take. The sleeping disks of a NAS take seconds to spin up. */
 const CHECK_MS_MAX = 30_000
 
-/** Runs only on the target's own node, because a substitute for it may lack the directory. */
+/** Runs only on the node that makes the backups. Its substitutes may lack the directory. */
 export class MountCheck {
   readonly #context: Context
   #last:

@@ -1,17 +1,20 @@
 import type { Clock } from '@mycelium/interface'
 import { unlessAborted } from '@mycelium/interface/system'
 import { POLL_EVERY_MS } from '../constants.ts'
+import { WakeTimer } from './wake-timer.ts'
 
 /** Limits how many watches of one client long-poll at once. The others poll together on a timer. */
 export class PollSlots {
   readonly #clock: Clock
   #left: number
   readonly #waiting = new Set<() => void>()
-  #cancelTimer: (() => void) | undefined
+  /** One timer serves all waiters. Separate timers would fire in separate turns. */
+  readonly #timer: WakeTimer
 
   constructor(clock: Clock, max: number) {
     this.#clock = clock
     this.#left = max
+    this.#timer = new WakeTimer(clock, () => [...this.#waiting].forEach((resolve) => resolve()))
   }
 
   /**
@@ -36,26 +39,12 @@ export class PollSlots {
     signal.throwIfAborted()
     const { promise, resolve } = Promise.withResolvers<void>()
     this.#waiting.add(resolve)
-    this.#arm()
+    this.#timer.arm(this.#clock.now() + POLL_EVERY_MS)
     try {
       await unlessAborted(promise, signal)
     } finally {
       this.#waiting.delete(resolve)
-      if (this.#waiting.size === 0) this.#disarm()
+      if (this.#waiting.size === 0) this.#timer.stop()
     }
-  }
-
-  /** Sets one timer for all waiters. Separate timers would fire in separate turns. */
-  #arm(): void {
-    const at = this.#clock.now() + POLL_EVERY_MS
-    this.#cancelTimer ??= this.#clock.schedule(at, () => {
-      this.#cancelTimer = undefined
-      for (const resolve of [...this.#waiting]) resolve()
-    })
-  }
-
-  #disarm(): void {
-    this.#cancelTimer?.()
-    this.#cancelTimer = undefined
   }
 }

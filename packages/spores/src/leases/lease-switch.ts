@@ -9,6 +9,7 @@ import {
   isForLeaseClient,
   type LeaseServerMessage,
 } from './lease-wire.ts'
+import { WakeTimer } from '../client/wake-timer.ts'
 
 /** How long a client may be silent before it counts as gone and its requests are dropped. */
 export const LEASE_SILENT_MS = 10_000
@@ -52,11 +53,12 @@ export class LeaseSwitch {
   readonly #clients = new Map<NodeId, Client>()
   readonly #ended = new AbortController()
   readonly #endLoop: (() => void) | undefined
+  readonly #timer: WakeTimer
   #isInCharge = false
-  #cancelTimer: (() => void) | undefined
 
   constructor(deps: LeaseSwitchDeps) {
     this.#deps = deps
+    this.#timer = new WakeTimer(deps.clock, () => this.#evictSilent())
     const { transport, loop } = deps
     const { signal } = this.#ended
     const onMessage = ({ from, message }: { from: NodeId; message: Uint8Array }): void =>
@@ -91,8 +93,7 @@ export class LeaseSwitch {
     this.inCharge(false)
     this.#ended.abort()
     this.#endLoop?.()
-    this.#cancelTimer?.()
-    this.#cancelTimer = undefined
+    this.#timer.stop()
     this.#clients.clear()
   }
 
@@ -169,17 +170,16 @@ export class LeaseSwitch {
   /** Schedules the eviction of silent clients, as long as there are any clients. */
   #arm(): void {
     const [oldest] = this.#clients.values()
-    if (this.#cancelTimer !== undefined || oldest === undefined) return
-    const { clock } = this.#deps
-    this.#cancelTimer = clock.schedule(oldest.heardAt + LEASE_SILENT_MS, () => {
-      this.#cancelTimer = undefined
-      const now = clock.now()
-      for (const [node, { heardAt }] of [...this.#clients]) {
-        if (now < heardAt + LEASE_SILENT_MS) break
-        this.#forget(node)
-      }
-      this.#arm()
-    })
+    if (oldest !== undefined) this.#timer.arm(oldest.heardAt + LEASE_SILENT_MS)
+  }
+
+  #evictSilent(): void {
+    const now = this.#deps.clock.now()
+    for (const [node, { heardAt }] of [...this.#clients]) {
+      if (now < heardAt + LEASE_SILENT_MS) break
+      this.#forget(node)
+    }
+    this.#arm()
   }
 
   /** Tells a client whether this replica grants its leases. */

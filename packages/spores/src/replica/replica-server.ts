@@ -9,7 +9,8 @@ import type {
   PrimaryAnswer,
   PrimaryRequest,
 } from '../core/protocol/model.ts'
-import { type AskedRequest, PrimaryServer, type ServerDeps } from '../core/server/primary-server.ts'
+import { type AskedRequest, PrimaryServer } from '../core/server/primary-server.ts'
+import type { ServerDeps } from '../core/server/server-ports.ts'
 import { NotKeeperError } from '../errors.ts'
 import { LeaseSwitch } from '../leases/lease-switch.ts'
 import { encodeCommand } from '../wire.ts'

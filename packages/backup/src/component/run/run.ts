@@ -109,7 +109,7 @@ export async function recordUnopened(
   error: unknown,
   job: Job,
 ): Promise<void> {
-  // A directory need not be mounted on the nodes that stand in.
+  // A directory need not be mounted on the substitute nodes.
   if (target.node !== context.membership.node && target.url.startsWith('file:')) return
   const saveFailure = failureOf(context, error)
   await context.store.changeItem(target, NETWORK_KEY, { saveFailure }, job)

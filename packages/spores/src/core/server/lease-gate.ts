@@ -3,15 +3,8 @@ import { LEASE_TTL_MS_MAX } from '@mycelium/lease/core'
 import { LEASES_OPENED_KEY, LEASES_PREFIX } from '../../constants.ts'
 import type { Operation } from '../protocol/model.ts'
 import { isWritten } from '../protocol/outcomes.ts'
-import type { WritePolicy } from './allowed-operation.ts'
 import { LeaderLeases } from './leader-leases.ts'
-import type { MembersPort, ServedState, ServerPorts } from './server-ports.ts'
-
-interface LeaseGateDeps {
-  readonly state: ServedState
-  readonly policy: WritePolicy
-  readonly members: MembersPort
-}
+import type { ServedState, ServerDeps, ServerPorts } from './server-ports.ts'
 
 /** Returns whether the state was restored, and the longest TTL has not been waited out since. */
 export function awaitsLeases(state: Pick<ServedState, 'epochFloor' | 'range'>): boolean {
@@ -27,14 +20,14 @@ export function awaitsLeases(state: Pick<ServedState, 'epochFloor' | 'range'>): 
 export class LeaseGate {
   /** Present while this leader grants leases. */
   leases: LeaderLeases | undefined
-  readonly #deps: LeaseGateDeps
+  readonly #deps: ServerDeps
   readonly #ports: ServerPorts
   /** After a restore, the time before which no lease is granted. */
   #opensAt: MonotonicMs | undefined
   #awaitsVoters = false
   #isEnded = false
 
-  constructor(deps: LeaseGateDeps, ports: ServerPorts) {
+  constructor(deps: ServerDeps, ports: ServerPorts) {
     this.#deps = deps
     this.#ports = ports
   }

@@ -6,8 +6,7 @@
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import { SERVER_TICK_MS } from '../../constants.ts'
 import type { LeaseClientFrame } from '@mycelium/lease/core'
-import { allowedOperation, type WritePolicy } from './allowed-operation.ts'
-import type { LeaderExtensions } from './leader-extensions.ts'
+import { allowedOperation } from './allowed-operation.ts'
 import { isStoreOperation } from '../protocol/extensions.ts'
 import type {
   Command,
@@ -19,22 +18,13 @@ import type {
 } from '../protocol/model.ts'
 import { commandBytesOf } from '../../wire.ts'
 import { failed, FAILURES, NO_EXTENSIONS, NOT_REPLICA } from '../protocol/outcomes.ts'
-import type { MembersPort, ServedState, ServerPorts } from './server-ports.ts'
-import type { LeaderSpaces } from './leader-spaces.ts'
+import type { ServerDeps, ServerPorts } from './server-ports.ts'
 import { LeaderTtlLeases } from './leader-ttl-leases.ts'
 import { LeaseGate } from './lease-gate.ts'
 import { WatchServer } from './watch-server.ts'
 
 /** The maximum number of items in one range response. The client requests the rest. */
 export const RANGE_ITEMS_MAX = 10_000
-
-export interface ServerDeps {
-  readonly state: ServedState
-  readonly policy: WritePolicy
-  readonly members: MembersPort
-  readonly spaces?: LeaderSpaces
-  readonly extensions?: LeaderExtensions | undefined
-}
 
 export interface Leadership {
   readonly isLeader: boolean
@@ -58,11 +48,7 @@ interface Waiting {
 }
 
 export class PrimaryServer {
-  readonly #state: ServedState
-  readonly #policy: WritePolicy
-  readonly #members: MembersPort
-  readonly #spaces: LeaderSpaces | undefined
-  readonly #extensions: LeaderExtensions | undefined
+  readonly #deps: ServerDeps
   readonly #ports: ServerPorts
   readonly #watches: WatchServer
   readonly #waiting = new Map<number, Waiting>()
@@ -72,11 +58,7 @@ export class PrimaryServer {
   #leaseGate: LeaseGate | undefined
 
   constructor(deps: ServerDeps, ports: ServerPorts) {
-    this.#state = deps.state
-    this.#policy = deps.policy
-    this.#members = deps.members
-    this.#spaces = deps.spaces
-    this.#extensions = deps.extensions
+    this.#deps = deps
     this.#ports = ports
     this.#watches = new WatchServer(deps.state, (key, answer) => this.#answer(key, 0, answer))
   }
@@ -99,8 +81,8 @@ export class PrimaryServer {
   }
 
   #lost(): void {
-    this.#spaces?.lost()
-    this.#extensions?.lost()
+    this.#deps.spaces?.lost()
+    this.#deps.extensions?.lost()
     const gate = this.#leaseGate
     this.#ttlLeases = undefined
     this.#leaseGate = undefined
@@ -129,11 +111,10 @@ export class PrimaryServer {
    * Runs once an entry of this term is applied, and with it all that earlier leaders acknowledged.
    */
   #takeCharge(now: MonotonicMs): void {
-    this.#ttlLeases = new LeaderTtlLeases(this.#state, this.#ports, now)
-    this.#spaces?.takeCharge(now)
-    this.#extensions?.takeCharge(now)
-    const deps = { state: this.#state, policy: this.#policy, members: this.#members }
-    this.#leaseGate = new LeaseGate(deps, this.#ports)
+    this.#ttlLeases = new LeaderTtlLeases(this.#deps.state, this.#ports, now)
+    this.#deps.spaces?.takeCharge(now)
+    this.#deps.extensions?.takeCharge(now)
+    this.#leaseGate = new LeaseGate(this.#deps, this.#ports)
     this.#leaseGate.begin(now)
   }
 
@@ -164,6 +145,7 @@ export class PrimaryServer {
     now: MonotonicMs,
   ): void {
     const answer = (what: PrimaryAnswer): void => this.#answer(key, at, what)
+    const { policy, members, spaces, extensions } = this.#deps
     switch (request.type) {
       case 'open-session':
         return this.#propose({ ...request, node: from }, bytes, answer)
@@ -183,21 +165,21 @@ export class PrimaryServer {
         return found && answer(found)
       }
       case 'members':
-        return answer({ type: 'members', view: this.#members.view() })
+        return answer({ type: 'members', view: members.view() })
       case 'attach':
         if (!this.#leadership.isLeader) return answer(this.#notLeader())
-        if (this.#policy.mayKeep?.(from) === false) return answer(NOT_REPLICA)
-        this.#members.attach(from, request.candidate, now)
-        return answer({ type: 'attached', group: this.#members.group })
+        if (policy.mayKeep?.(from) === false) return answer(NOT_REPLICA)
+        members.attach(from, request.candidate, now)
+        return answer({ type: 'attached', group: members.group })
       case 'change-members':
         if (!this.#leadership.isLeader) return answer(this.#notLeader())
         return this.#changeMembers(from, request.change, answer)
       case 'spaces':
       case 'space-lease':
-        if (!this.#spaces || this.#policy.mayKeep?.(from) === false) return answer(NOT_REPLICA)
-        return this.#spaces.request(request, answer, now)
+        if (!spaces || policy.mayKeep?.(from) === false) return answer(NOT_REPLICA)
+        return spaces.request(request, answer, now)
       case 'extensions':
-        return answer(this.#extensions?.request(request.isWanted, now) ?? NO_EXTENSIONS)
+        return answer(extensions?.request(request.isWanted, now) ?? NO_EXTENSIONS)
     }
   }
 
@@ -206,22 +188,23 @@ export class PrimaryServer {
     answer: Respond,
     now: MonotonicMs,
   ): void {
+    const { policy, members, extensions } = this.#deps
     // A follower may lack the facts that decide who may write.
     if (!this.#leadership.isLeader) return answer(this.#notLeader())
-    const allowed = allowedOperation(this.#policy, from, request.operation)
+    const allowed = allowedOperation(policy, from, request.operation)
     if (typeof allowed === 'string') return answer(failed({ code: 'denied', reason: allowed }))
-    if (isStoreOperation(allowed) && !this.#extensions) return answer(NO_EXTENSIONS)
-    if (this.#members.lacksVoters) return answer(failed({ code: 'busy' }))
-    const operation = isStoreOperation(allowed) ? this.#extensions?.stamp(allowed, now) : allowed
+    if (isStoreOperation(allowed) && !extensions) return answer(NO_EXTENSIONS)
+    if (members.lacksVoters) return answer(failed({ code: 'busy' }))
+    const operation = isStoreOperation(allowed) ? extensions?.stamp(allowed, now) : allowed
     if (operation === undefined) return answer(failed({ code: 'busy' }))
     const command = { ...request, operation, type: 'client', node: from } as const
     return this.#propose(command, operation === request.operation ? bytes : undefined, answer)
   }
 
   #changeMembers(from: NodeId, change: MembersChange, answer: Respond): void {
-    const denied = this.#policy.membersRefusal(from, change)
+    const denied = this.#deps.policy.membersRefusal(from, change)
     if (denied !== undefined) return answer(failed({ code: 'denied', reason: denied }))
-    const outcome = this.#members.change(change)
+    const outcome = this.#deps.members.change(change)
     if ('refused' in outcome) return answer(failed({ code: 'refused', reason: outcome.refused }))
     const command: Command = { type: 'server', operation: outcome.operation }
     this.#ports.propose(command, undefined, ({ kind }) => {
@@ -245,7 +228,7 @@ export class PrimaryServer {
   }
 
   #range({ range, revision, limit }: Extract<PrimaryRequest, { type: 'range' }>): PrimaryAnswer {
-    const { revision: newest, compactRevision } = this.#state
+    const { revision: newest, compactRevision } = this.#deps.state
     if (revision !== undefined) {
       if (revision > newest) return failed({ code: 'future-revision', revision: newest })
       if (revision < compactRevision) return failed({ code: 'compacted', compactRevision })
@@ -254,7 +237,7 @@ export class PrimaryServer {
       limit: Math.min(limit, RANGE_ITEMS_MAX),
       ...(revision !== undefined && { revision }),
     }
-    const { items, more } = this.#state.range(range, options)
+    const { items, more } = this.#deps.state.range(range, options)
     return { type: 'range', items, more, revision: newest }
   }
 
@@ -305,8 +288,8 @@ export class PrimaryServer {
   tick(now: MonotonicMs): void {
     this.#leaseGate?.tick(now)
     this.#ttlLeases?.tick(now)
-    this.#spaces?.tick(now)
-    this.#extensions?.tick(now)
+    this.#deps.spaces?.tick(now)
+    this.#deps.extensions?.tick(now)
     this.#watches.tick(now)
   }
 

@@ -12,6 +12,9 @@ import type {
 } from '../protocol/model.ts'
 import type { CommandOutcome } from '../protocol/outcomes.ts'
 import type { LeaderLeasesPorts } from './leader-leases.ts'
+import type { WritePolicy } from './allowed-operation.ts'
+import type { LeaderExtensions } from './leader-extensions.ts'
+import type { LeaderSpaces } from './leader-spaces.ts'
 
 /** What the server reads from the locally applied state. */
 export interface ServedState {
@@ -47,6 +50,14 @@ export interface MembersPort {
   attach(from: NodeId, candidate: Candidate, now: MonotonicMs): void
   /** Returns the operation that records a change, or the reason for refusing it. Leader only. */
   change(change: MembersChange): { readonly operation: Operation } | { readonly refused: string }
+}
+
+export interface ServerDeps {
+  readonly state: ServedState
+  readonly policy: WritePolicy
+  readonly members: MembersPort
+  readonly spaces?: LeaderSpaces
+  readonly extensions?: LeaderExtensions | undefined
 }
 
 export interface ServerPorts extends Pick<LeaderLeasesPorts, 'reply'> {
