@@ -82,7 +82,31 @@ export const directoryLayers = {
   ],
 
   // spores
-  // (spores entries)
+  'packages/spores/src': [
+    ['constants', 'errors', 'quoted', 'transports'],
+    // The wire format lies between the directories of core/: see the next entry.
+    ['core/'],
+    ['wire'],
+    ['client/', 'group/', 'records/'],
+    ['calls/', 'leases/', 'witness/'],
+    ['replica/'],
+    ['primary/'],
+    ['discovery/', 'standalone/'],
+    ['component/', 'testing/'],
+    ['datastore', 'index', 'keyv', 'testing'],
+  ],
+  'packages/spores/src/core': [
+    ['collections/', 'discovery/', 'sites/'],
+    ['protocol/'],
+    ['client/', 'spaces/', 'witness/'],
+    ['membership/', 'server/', 'state/'],
+  ],
+  'packages/spores/src/component': [
+    ['gossip/', 'witness-records/'],
+    ['state/'],
+    ['names/', 'node-types/', 'seeds/', 'services/', 'sites/', 'witness/'],
+    ['index'],
+  ],
 
   // storage
   'packages/storage/src': [

@@ -28,7 +28,7 @@ import {
 } from '../src/core/membership/leader-membership.ts'
 import type { CommandResult, PrimaryAnswer } from '../src/core/protocol/model.ts'
 import { type AskedRequest, PrimaryServer } from '../src/core/server/primary-server.ts'
-import { LeaseSwitch } from '../src/leases/lease-switch.ts'
+import { LeaseLinks } from '../src/leases/lease-switch.ts'
 import type { OwnGroup } from '../src/group/rival-groups.ts'
 import { encodeCommand } from '../src/wire.ts'
 import { encodeFrame } from './frames.ts'
@@ -69,7 +69,7 @@ export class SimReplica implements DriverPorts<CommandResult> {
   readonly #extensions: LeaderExtensions | undefined
   readonly #members: LeaderMembership
   readonly #server: PrimaryServer
-  readonly #switch: LeaseSwitch
+  readonly #leaseLinks: LeaseLinks
   readonly #driver: Driver
   readonly #waiting = new Map<number, (answers: readonly PrimaryAnswer[]) => void>()
   #lastKey = 0
@@ -93,7 +93,7 @@ export class SimReplica implements DriverPorts<CommandResult> {
     this.#extensions = options.hasExtensions ? this.#leaderExtensions() : undefined
     this.#members = this.#leaderMembership()
     this.#server = this.#primaryServer()
-    this.#switch = this.#leaseSwitch()
+    this.#leaseLinks = this.#leaseSwitch()
     const { storage } = log
     const { electionTicks, heartbeatTicks, tickMs, snapshotEntries, keptEntries } = options
     const node = new RawNode(
@@ -188,19 +188,19 @@ export class SimReplica implements DriverPorts<CommandResult> {
           this.#waiting.delete(key)
           tell?.(answers)
         },
-        reply: (to, frame) => this.#switch.reply(to, frame),
+        reply: (to, frame) => this.#leaseLinks.reply(to, frame),
         inCharge: (isInCharge) => {
           if (isInCharge) this.#deps.coverage.hit('leader grants leases')
-          this.#switch.inCharge(isInCharge)
+          this.#leaseLinks.inCharge(isInCharge)
         },
       },
     )
   }
 
-  #leaseSwitch(): LeaseSwitch {
+  #leaseSwitch(): LeaseLinks {
     const { host, leases } = this.#deps
     const server = this.#server
-    return new LeaseSwitch({
+    return new LeaseLinks({
       clock: host.clock,
       transport: leases,
       server: {
@@ -221,7 +221,7 @@ export class SimReplica implements DriverPorts<CommandResult> {
     this.#isStopped = true
     this.#cancelDriver()
     this.#cancelServer()
-    this.#switch.stop()
+    this.#leaseLinks.stop()
     this.#driver.end()
     this.#waiting.clear()
   }

@@ -150,9 +150,9 @@ export const SPACE_CHANGE_BYTES_MAX: number = 1_600 * 1_024
 export const SPACE_TTL_SECONDS_MAX = 9_000_000_000
 
 /** How long the leader caches that a node supports key spaces. */
-export const ABLE_FRESH_MS = 15_000
+export const SUPPORTED_FRESH_MS = 15_000
 /** How long the leader caches that a node does not support key spaces. */
-export const UNABLE_FRESH_MS = 2_000
+export const UNSUPPORTED_FRESH_MS = 2_000
 
 // ---- wire limits
 

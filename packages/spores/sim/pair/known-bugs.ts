@@ -2,7 +2,7 @@
 import type { KnownBug } from '../known-bugs.ts'
 
 const VOTE = 'spores/src/core/witness/witness-vote.ts'
-const SEAT = 'spores/src/witness/witness-voter.ts'
+const VOTER = 'spores/src/witness/witness-voter.ts'
 const FOLDER = 'spores/src/witness/record-folder.ts'
 const VOTERS = 'spores/src/witness/witness-voters.ts'
 
@@ -47,7 +47,7 @@ const BUGS: readonly KnownBug[] = [
   {
     name: 'freeing the vote counts as not done when no answer comes',
     seed: 11,
-    file: SEAT,
+    file: VOTER,
     right: 'if (isReplaced) this.vote.replaced()',
     wrong: 'if (trouble) this.vote.resume()',
     also: {
@@ -85,7 +85,7 @@ const BUGS: readonly KnownBug[] = [
   {
     name: 'a restored place is believed, for no record of the vote is kept on the disk',
     seed: 23,
-    file: SEAT,
+    file: VOTER,
     right: 'this.told(marks.get(pairing.third))',
     wrong: '',
   },
@@ -114,7 +114,7 @@ const STALL_BUGS: readonly KnownBug[] = [
     right: ' || this.isDiskHung) return',
     wrong: ') return',
     also: {
-      file: SEAT,
+      file: VOTER,
       right: "theirs?.trouble?.why === 'disk-stuck'",
       wrong: "theirs?.trouble?.why === 'disk-stuck' && leader !== undefined",
     },
@@ -122,7 +122,7 @@ const STALL_BUGS: readonly KnownBug[] = [
   {
     name: 'a leader whose disk hangs keeps the vote once the other has stored more than it',
     seed: 6,
-    file: SEAT,
+    file: VOTER,
     right: 'match > durable.index ? term : storage.term(match)',
     wrong: 'storage.term(match)',
   },
@@ -143,7 +143,7 @@ const STALL_BUGS: readonly KnownBug[] = [
   {
     name: 'a follower does not take the vote from a leader that reports a hung disk',
     seed: 2,
-    file: SEAT,
+    file: VOTER,
     right: "theirs?.trouble?.why === 'disk-stuck' || ",
     wrong: '',
   },

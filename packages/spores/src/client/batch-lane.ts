@@ -7,7 +7,7 @@ import {
   TransportUnreachableError,
 } from '@mycelium/interface'
 import { CALLS_WAITING_MAX, REQUESTS_MAX } from '../constants.ts'
-import { GrowingPause } from '../core/client/backoff.ts'
+import { Backoff } from '../core/client/backoff.ts'
 import type { PrimaryAnswer, PrimaryRequest } from '../core/protocol/model.ts'
 import type { Call, CallOwner } from './call.ts'
 
@@ -95,7 +95,7 @@ export class BatchLane implements CallOwner {
   readonly #clock: Pick<Clock, 'now'>
   readonly #ports: LanePorts
   readonly #init: LaneInit
-  readonly #pause: GrowingPause
+  readonly #pause: Backoff
   readonly #batches = new Set<Batch>()
   /** The queued calls, some of which may be settled already. */
   #waiting: Call[] = []
@@ -109,7 +109,7 @@ export class BatchLane implements CallOwner {
     init: LaneInit,
   ) {
     this.#clock = deps.clock
-    this.#pause = new GrowingPause(deps.random)
+    this.#pause = new Backoff(deps.random)
     this.#ports = ports
     this.#init = init
   }

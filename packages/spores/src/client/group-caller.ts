@@ -8,7 +8,7 @@ import {
 } from '@mycelium/interface'
 import { CALL_TIMEOUT_MS, MESSAGE_BYTES_MAX, PAUSE_MS_MAX } from '../constants.ts'
 import { ClientSession } from '../core/client/client-session.ts'
-import { GrowingPause } from '../core/client/backoff.ts'
+import { Backoff } from '../core/client/backoff.ts'
 import { MemberChoice } from '../core/client/member-choice.ts'
 import type {
   Operation,
@@ -58,7 +58,7 @@ export class GroupCaller implements LeaderSource {
   /** The lane for reads that any replica can serve. */
   readonly #staleReads: BatchLane
   readonly #choice: MemberChoice
-  readonly #choicePause: GrowingPause
+  readonly #choicePause: Backoff
   #choiceAt: MonotonicMs = -Infinity
   /** The unsettled calls, in order of their deadlines. */
   readonly #open = new Set<Call>()
@@ -87,7 +87,7 @@ export class GroupCaller implements LeaderSource {
       arm,
     })
     this.#choice = new MemberChoice(random.fork('member'))
-    this.#choicePause = new GrowingPause(random.fork('pause'))
+    this.#choicePause = new Backoff(random.fork('pause'))
     const messageBytesMax = Math.min(transport.messageBytesMax, MESSAGE_BYTES_MAX)
     const lane = (name: string, ports: LanePorts): BatchLane =>
       new BatchLane({ clock, random: random.fork(name) }, ports, { batchesMax, messageBytesMax })

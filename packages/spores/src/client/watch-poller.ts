@@ -9,7 +9,7 @@ import {
 } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { POLL_EVERY_MS } from '../constants.ts'
-import { GrowingPause } from '../core/client/backoff.ts'
+import { Backoff } from '../core/client/backoff.ts'
 import { MemberChoice } from '../core/client/member-choice.ts'
 import type { PrimaryAnswer } from '../core/protocol/model.ts'
 import { failureError } from './failures.ts'
@@ -33,7 +33,7 @@ export class WatchPoller implements WatchPorts {
   readonly #rangeBytes: number
   readonly #slots: PollSlots
   readonly #choice: MemberChoice
-  readonly #pause: GrowingPause
+  readonly #pause: Backoff
 
   constructor(
     deps: {
@@ -49,7 +49,7 @@ export class WatchPoller implements WatchPorts {
     this.#range = range
     this.#rangeBytes = rangeBytes
     this.#choice = new MemberChoice(deps.random)
-    this.#pause = new GrowingPause(deps.random)
+    this.#pause = new Backoff(deps.random)
   }
 
   async newest(signal: AbortSignal): Promise<Revision> {

@@ -244,7 +244,7 @@ export class LeaderLink implements LeaseLink {
     } else {
       this.#heard(session, welcome.beat === session.beat && session.sent === session.sentBefore)
       const isLost = welcome.received !== session.sentBefore || welcome.sent !== session.received
-      if (welcome.beat === session.beat && isLost) this.#beginAnew(session)
+      if (welcome.beat === session.beat && isLost) this.#restart(session)
     }
   }
 
@@ -278,7 +278,7 @@ export class LeaderLink implements LeaseLink {
   }
 
   /** Restarts the session after a lost frame, so that unanswered requests are sent again. */
-  #beginAnew(session: LinkSession): void {
+  #restart(session: LinkSession): void {
     this.#goDown()
     if (this.#next === undefined) this.#begin(session.node)
   }

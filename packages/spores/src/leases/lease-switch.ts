@@ -14,7 +14,7 @@ import { WakeTimer } from '../client/wake-timer.ts'
 /** How long a client may be silent before it counts as gone and its requests are dropped. */
 export const LEASE_SILENT_MS = 10_000
 
-export interface LeaseSwitchDeps {
+export interface LeaseLinksDeps {
   readonly clock: Clock
   readonly logger?: Logger
   readonly transport: LeaseTransport
@@ -47,8 +47,8 @@ interface Client {
  * A replica's end of the lease clients' links. It passes frames on while the replica grants leases,
  * and tells clients when that starts and stops.
  */
-export class LeaseSwitch {
-  readonly #deps: LeaseSwitchDeps
+export class LeaseLinks {
+  readonly #deps: LeaseLinksDeps
   /** The clients, with the most recently heard last. */
   readonly #clients = new Map<NodeId, Client>()
   readonly #ended = new AbortController()
@@ -56,7 +56,7 @@ export class LeaseSwitch {
   readonly #timer: WakeTimer
   #isInCharge = false
 
-  constructor(deps: LeaseSwitchDeps) {
+  constructor(deps: LeaseLinksDeps) {
     this.#deps = deps
     this.#timer = new WakeTimer(deps.clock, () => this.#evictSilent())
     const { transport, loop } = deps

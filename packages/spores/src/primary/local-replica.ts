@@ -17,7 +17,7 @@ import {
 import { askExtensions } from '../client/extensions-opener.ts'
 import type { GroupClient } from '../client/primary-client.ts'
 import { CALL_TIMEOUT_MS, MESSAGE_BYTES_MAX, SEARCH_EVERY_MS } from '../constants.ts'
-import { fitAnswers } from '../core/protocol/fit-responses.ts'
+import { fitResponses } from '../core/protocol/fit-responses.ts'
 import type { MembersView, PrimaryAnswer, PrimaryRequest } from '../core/protocol/model.ts'
 import type { AskedRequest } from '../core/server/primary-server.ts'
 import { createReplica } from './create-replica.ts'
@@ -125,7 +125,7 @@ export class LocalReplica {
     const bytesMax = Math.min(primary.messageBytesMax, MESSAGE_BYTES_MAX)
     this.#unhandle = primary.handle(async (from, message, options) => {
       const answers = await this.#servePeer(from, decodeRequests(message), options.signal)
-      return encodeAnswers(fitAnswers(answers, bytesMax))
+      return encodeAnswers(fitResponses(answers, bytesMax))
     })
     this.#rivals.follow(primary, this.#parts.stopped)
     if (folder !== undefined) this.#reconcile(folder)
@@ -226,7 +226,7 @@ export class LocalReplica {
       this.#fail(error)
       this.#queue(async () => {
         await this.#close()
-        if (error instanceof LogBehindError) await this.#beginAnew(folder, group)
+        if (error instanceof LogBehindError) await this.#replaceLog(folder, group)
       })
     })
     await replica.start()
@@ -262,7 +262,7 @@ export class LocalReplica {
   }
 
   /** Replaces the log. The new one has a new Raft id, which has no votes or entries to forget. */
-  async #beginAnew(folder: string, group: GroupName): Promise<void> {
+  async #replaceLog(folder: string, group: GroupName): Promise<void> {
     await this.#putAside(folder, group, 'it is older than what this node has acknowledged')
     this.#failure = undefined
     if (this.#isOver) return

@@ -12,7 +12,7 @@ import type {
 import { type AskedRequest, PrimaryServer } from '../core/server/primary-server.ts'
 import type { ServerDeps } from '../core/server/server-ports.ts'
 import { NotKeeperError } from '../errors.ts'
-import { LeaseSwitch } from '../leases/lease-switch.ts'
+import { LeaseLinks } from '../leases/lease-switch.ts'
 import { encodeCommand } from '../wire.ts'
 import type { ReplicaDeps } from './replica-init.ts'
 
@@ -30,7 +30,7 @@ export class ReplicaServer implements LocalServer {
   readonly #deps: ReplicaDeps
   readonly #raft: RaftMember<CommandResult>
   readonly #server: PrimaryServer
-  readonly #switch: LeaseSwitch
+  readonly #leaseLinks: LeaseLinks
   readonly #timer: WakeTimer
   readonly #onTick: (now: MonotonicMs) => void
   readonly #waiting = new Map<number, PromiseWithResolvers<readonly PrimaryAnswer[]>>()
@@ -71,17 +71,17 @@ export class ReplicaServer implements LocalServer {
         this.#waiting.delete(key)
         waiting?.resolve(answers)
       },
-      reply: (to, frame) => this.#switch.reply(to, frame),
+      reply: (to, frame) => this.#leaseLinks.reply(to, frame),
       inCharge: (isInCharge) => {
         logger.log(
           'info',
           isInCharge ? 'leads the shared state' : 'no longer leads the shared state',
         )
-        this.#switch.inCharge(isInCharge)
+        this.#leaseLinks.inCharge(isInCharge)
       },
     })
     const server = this.#server
-    this.#switch = new LeaseSwitch({
+    this.#leaseLinks = new LeaseLinks({
       clock,
       logger,
       transport: deps.leases,
@@ -143,7 +143,7 @@ export class ReplicaServer implements LocalServer {
     this.#timer.stop()
     this.#listening.abort()
     this.#unobserve?.()
-    this.#switch.stop()
+    this.#leaseLinks.stop()
     for (const { reject } of this.#waiting.values()) reject(new NotKeeperError())
     this.#waiting.clear()
   }

@@ -14,7 +14,7 @@ import { EXTENDED_SNAPSHOT_BYTES_MAX } from '../core/state/extensions-snapshot.t
 import { type GroupStatus, LeaderMembership, nodeOf } from '../core/membership/leader-membership.ts'
 import type { CommandResult, MembersView } from '../core/protocol/model.ts'
 import { PrimaryState } from '../core/state/primary-state.ts'
-import { Stall } from '../core/witness/disk-stall.ts'
+import { DiskStall } from '../core/witness/disk-stall.ts'
 import { isWitness, machinesOf } from '../core/witness/witness-names.ts'
 import type { GroupName } from '../group/group.ts'
 import { createLeaderFeatures, type LeaderFeatures } from './leader-features.ts'
@@ -42,7 +42,7 @@ export class Replica implements AsyncDisposable {
   readonly probes: PeerProbes | undefined
   readonly #deps: ReplicaDeps
   readonly #members: LeaderMembership
-  readonly #stall = new Stall()
+  readonly #stall = new DiskStall()
   #voters: readonly NodeId[] = []
   #endSolo: ReplicaDeps['endSolo']
   #isGrowing = false

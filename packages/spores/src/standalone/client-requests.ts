@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Clock } from '@mycelium/interface'
 import { requestDenial } from '../core/server/client-rights.ts'
 import { isSurelyRefused } from '../core/client/client-session.ts'
-import { dataBytesOf, fitAnswers } from '../core/protocol/fit-responses.ts'
+import { dataBytesOf, fitResponses } from '../core/protocol/fit-responses.ts'
 import type { PrimaryAnswer, PrimaryRequest } from '../core/protocol/model.ts'
 import { failed, NOT_LEADER } from '../core/protocol/outcomes.ts'
 import type { AskedRequest } from '../core/server/primary-server.ts'
@@ -52,7 +52,7 @@ export class ClientRequests {
     this.#openBytes += message.length
     try {
       const answers = await this.#answer(requests, signal)
-      return encodeAnswers(fitAnswers(answers, CLIENT_MESSAGE_BYTES_MAX))
+      return encodeAnswers(fitResponses(answers, CLIENT_MESSAGE_BYTES_MAX))
     } finally {
       this.#openBytes -= message.length
     }

@@ -1,7 +1,7 @@
 import type { Clock, Logger, MessageTransport, MonotonicMs, NodeId } from '@mycelium/interface'
 import type { RaftId } from '@mycelium/raft'
 import { nodeOf } from '../core/membership/leader-membership.ts'
-import type { SeatReport } from '../core/witness/pair-standing.ts'
+import type { VoterReport } from '../core/witness/pair-standing.ts'
 import { SporesWireError } from '../errors.ts'
 import { decodeNote, encodeNote, isSameNews, type Note } from './note-wire.ts'
 
@@ -62,13 +62,13 @@ export class NoteBoard {
   }
 
   /** Returns the other machine's report about the pair's witness voter. */
-  reportOf({ other, third }: Pick<SeatReport, 'other' | 'third'>): SeatReport | undefined {
-    return this.of(other)?.seats.find((seat) => seat.third === third)
+  reportOf({ other, third }: Pick<VoterReport, 'other' | 'third'>): VoterReport | undefined {
+    return this.of(other)?.reports.find((report) => report.third === third)
   }
 
   /** Sends a note at once if it has changed, and otherwise periodically. */
   post(note: Note): void {
-    if (note.places.length === 0 && note.seats.length === 0) return
+    if (note.places.length === 0 && note.reports.length === 0) return
     const { clock, transport } = this.#deps
     const isNews = this.#sent === undefined || !isSameNews(note, this.#sent)
     if (!isNews && clock.now() - this.#sentAt < NOTE_EVERY_MS) return

@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { type ByteReader, ByteWriter, type RaftId } from '@mycelium/raft/core'
 import { MESSAGE_BYTES_MAX, WITNESSES_MAX, RECORD_BYTES_MAX } from '../constants.ts'
 import { NAME_BOUNDS } from '../core/protocol/response-codec.ts'
-import { type SeatReport, TROUBLES, VOTE_STATES } from '../core/witness/pair-standing.ts'
+import { type VoterReport, TROUBLES, VOTE_STATES } from '../core/witness/pair-standing.ts'
 import { decodeAll } from '../core/protocol/operation-codec.ts'
 
 export interface Note {
@@ -18,7 +18,7 @@ export interface Note {
   /** The ids of the witnesses that the sender knows. */
   readonly places: readonly string[]
   /** The sender's reports about its witness voters. A leader includes those that it offers. */
-  readonly seats: readonly SeatReport[]
+  readonly reports: readonly VoterReport[]
 }
 
 /** The maximum length of a witness's error message. */
@@ -27,15 +27,15 @@ export const ERROR_CHARS_MAX = 400
 const KINDS = ['note'] as const
 const ERROR_BOUNDS = { max: 3 * ERROR_CHARS_MAX } as const
 /** The maximum number of reports: one offer for each witness, and two that vote. */
-const SEATS_MAX = WITNESSES_MAX + 2
+const REPORTS_MAX = WITNESSES_MAX + 2
 
-export function encodeNote({ from, isLeaving, places, seats }: Note): Uint8Array {
+export function encodeNote({ from, isLeaving, places, reports }: Note): Uint8Array {
   const writer = new ByteWriter()
   writer.number(KINDS.indexOf('note'))
   writer.text(from, NAME_BOUNDS)
   writer.flag(isLeaving)
   writer.list(WITNESSES_MAX, places, (place) => writer.text(place, NAME_BOUNDS))
-  writer.list(SEATS_MAX, seats, (seat) => writeSeat(writer, seat))
+  writer.list(REPORTS_MAX, reports, (report) => writeReport(writer, report))
   return writer.result
 }
 
@@ -47,7 +47,7 @@ export function decodeNote(message: Uint8Array): Note {
       from: reader.text(NAME_BOUNDS),
       isLeaving: reader.flag(),
       places: reader.list(WITNESSES_MAX, () => reader.text(NAME_BOUNDS)),
-      seats: reader.list(SEATS_MAX, () => readSeat(reader)),
+      reports: reader.list(REPORTS_MAX, () => readReport(reader)),
     }
   })
 }
@@ -59,12 +59,12 @@ export function isSameNews(one: Note, other: Note): boolean {
     one.isLeaving === other.isLeaving &&
     one.places.length === other.places.length &&
     one.places.every((place, at) => place === other.places[at]) &&
-    one.seats.length === other.seats.length &&
-    one.seats.every((seat, at) => isSameSeat(seat, other.seats[at]))
+    one.reports.length === other.reports.length &&
+    one.reports.every((report, at) => isSameReport(report, other.reports[at]))
   )
 }
 
-function isSameSeat(one: SeatReport, other: SeatReport | undefined): boolean {
+function isSameReport(one: VoterReport, other: VoterReport | undefined): boolean {
   return (
     one.third === other?.third &&
     one.other === other.other &&
@@ -82,30 +82,30 @@ function isSameSeat(one: SeatReport, other: SeatReport | undefined): boolean {
   )
 }
 
-function writeSeat(writer: ByteWriter, seat: SeatReport): void {
-  writer.optional(seat.newest, ({ number, at, bytes }) => {
+function writeReport(writer: ByteWriter, report: VoterReport): void {
+  writer.optional(report.newest, ({ number, at, bytes }) => {
     writer.number(number)
     writer.number(at)
     writer.bytes(bytes)
   })
-  writer.optional(seat.trouble, ({ why, error }) => {
+  writer.optional(report.trouble, ({ why, error }) => {
     writer.number(TROUBLES.indexOf(why))
     writer.optional(error, (words) => writer.text(words, ERROR_BOUNDS))
   })
-  writer.text(seat.third, NAME_BOUNDS)
-  writer.text(seat.other, NAME_BOUNDS)
-  writer.flag(seat.isSettled)
-  writer.flag(seat.isAlone)
-  writer.number(VOTE_STATES.indexOf(seat.vote))
-  writer.number(seat.troubleMs)
-  writer.number(seat.slowestMs)
-  writer.number(seat.probes.asked)
-  writer.number(seat.probes.answered)
-  writer.number(seat.probes.written)
-  writer.flag(seat.probes.isShared)
+  writer.text(report.third, NAME_BOUNDS)
+  writer.text(report.other, NAME_BOUNDS)
+  writer.flag(report.isSettled)
+  writer.flag(report.isAlone)
+  writer.number(VOTE_STATES.indexOf(report.vote))
+  writer.number(report.troubleMs)
+  writer.number(report.slowestMs)
+  writer.number(report.probes.asked)
+  writer.number(report.probes.answered)
+  writer.number(report.probes.written)
+  writer.flag(report.probes.isShared)
 }
 
-function readSeat(reader: ByteReader): SeatReport {
+function readReport(reader: ByteReader): VoterReport {
   const newest = reader.optional(() => {
     return { number: reader.number(), at: reader.number(), bytes: reader.bytes(RECORD_BYTES_MAX) }
   })

@@ -57,15 +57,15 @@ export class RecordFolder {
    * NAS and another under its mount point, and each would pass for the voter.
    */
   found(record: VoteRecord): void {
-    this.#founding ??= this.#visit(async (place) => {
+    this.#founding ??= this.#access(async (place) => {
       await this.#create(place, signVote(this.#deps, this.#pairing, record), [])
       return {}
     })
   }
 
   /** Checks that the known record still exists, and reads those that follow it. */
-  async look(known: StoredRecord | undefined): Promise<FolderReading> {
-    return await this.#visit((place) => this.#look(place, known))
+  async poll(known: StoredRecord | undefined): Promise<FolderReading> {
+    return await this.#access((place) => this.#poll(place, known))
   }
 
   /**
@@ -74,14 +74,14 @@ export class RecordFolder {
    */
   async probe(stamp: number): Promise<FolderReading> {
     const path = this.#probePath('self')
-    return await this.#visit(async (place) => {
+    return await this.#access(async (place) => {
       await this.#call((options) => place.write(path, Buffer.from(String(stamp)), options))
       return {}
     })
   }
 
   async readProbe(): Promise<FolderReading> {
-    return await this.#visit(async (place) => {
+    return await this.#access(async (place) => {
       const bytes = await this.#call((options) => place.read(this.#probePath('other'), options))
       return { stamp: Number(new TextDecoder().decode(bytes)) || 0 }
     })
@@ -95,7 +95,7 @@ export class RecordFolder {
 
   /** Creates the record that follows `known`, or reads the one that is already there. */
   async append(known: StoredRecord, wanted: VoteRecord): Promise<FolderReading> {
-    return await this.#visit(async (place) => {
+    return await this.#access(async (place) => {
       const first = (this.#first ??= await this.#read(place, 1))
       if (first === undefined) return { trouble: { why: 'place-empty' } }
       const record = signVote(this.#deps, this.#pairing, wanted)
@@ -104,7 +104,7 @@ export class RecordFolder {
       } catch (error) {
         if (codeOf(error) !== 'ERR_PLACE_CHANGED') throw error
       }
-      return await this.#look(place, known)
+      return await this.#poll(place, known)
     })
   }
 
@@ -114,14 +114,14 @@ export class RecordFolder {
    * because a read that finds it assumes that all is well.
    */
   async repair(held: StoredRecord): Promise<FolderReading> {
-    return await this.#visit(async (place) => {
+    return await this.#access(async (place) => {
       const first = this.#first
       if (first === undefined) return LOST
       let last = await this.#lastLeft(place, first, held.number)
       const end = Math.min(held.number, last.number + RECORDS_AT_ONCE_MAX)
       // A record held by the other may be old or created since the loss, and nothing tells which.
       while (last.holder !== this.#pairing.other) {
-        if (last.number === end) return await this.#look(place, held)
+        if (last.number === end) return await this.#poll(place, held)
         const record = signVote(this.#deps, this.#pairing, { ...held, number: last.number + 1 })
         const isMade = await this.#create(place, record, [first, last])
         const next = isMade ? record : await this.#read(place, record.number)
@@ -147,7 +147,7 @@ export class RecordFolder {
     return last
   }
 
-  async #look(place: Place, known: StoredRecord | undefined): Promise<FolderReading> {
+  async #poll(place: Place, known: StoredRecord | undefined): Promise<FolderReading> {
     const founded = await this.#founding
     const from = known?.number ?? 1
     const read = (number: number): Promise<StoredRecord | undefined> => this.#read(place, number)
@@ -196,7 +196,7 @@ export class RecordFolder {
     return result
   }
 
-  async #visit(work: (place: Place) => Promise<FolderReading>): Promise<FolderReading> {
+  async #access(work: (place: Place) => Promise<FolderReading>): Promise<FolderReading> {
     const { place: id } = addressOf(this.#pairing.third)
     const named = this.#deps.places().find((one) => one.id === id)
     if (named === undefined) return { trouble: { why: 'unable' } }

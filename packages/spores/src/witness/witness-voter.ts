@@ -8,10 +8,10 @@ import { durableEnd } from '@mycelium/raft/core'
 import { OFFER_PATIENCE_MS } from '../constants.ts'
 import { Absence } from '../core/witness/absence.ts'
 import { nodeOf } from '../core/membership/leader-membership.ts'
-import { LentVote, NO_ENTRY } from '../core/witness/witness-vote.ts'
-import type { SeatReport, Trouble } from '../core/witness/pair-standing.ts'
-import { WitnessPoller, type Visit } from '../core/witness/witness-poller.ts'
-import { Probes } from '../core/witness/witness-probes.ts'
+import { WitnessVote, NO_ENTRY } from '../core/witness/witness-vote.ts'
+import type { VoterReport, Trouble } from '../core/witness/pair-standing.ts'
+import { WitnessPoller, type Access } from '../core/witness/witness-poller.ts'
+import { WitnessProbes } from '../core/witness/witness-probes.ts'
 import { type WitnessCall, SlowestCall } from '../core/witness/slowest-call.ts'
 import { SporesRecordError } from '../errors.ts'
 import type { ThirdDeps } from './witness-types.ts'
@@ -19,7 +19,7 @@ import type { Marks } from './marks.ts'
 import { type FolderReading, RecordFolder } from './record-folder.ts'
 import { type Pairing, readVote, type RecordBytes, type StoredRecord } from './record-wire.ts'
 
-export interface SeatDeps extends ThirdDeps {
+export interface WitnessVoterDeps extends ThirdDeps {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -29,7 +29,7 @@ export interface SeatDeps extends ThirdDeps {
   /** Called when this member has taken the vote. */
   taken(): void
   /** Called when an access to the witness has finished. The caller must then call `tick`. */
-  visited(): void
+  accessed(): void
 }
 
 const NAME_BYTES = 12
@@ -42,14 +42,14 @@ export function randomName(random: Random): string {
 /** How long a new voter's first record may stay invisible. The next witness is tried later. */
 const FOUNDING_MS = OFFER_PATIENCE_MS / 2
 
-/** A member's seat at a witness voter. It does not take the vote until that is among the voters. */
-export class Seat {
+/** A witness voter, as one member runs it. It takes the vote only once it is in the membership. */
+export class WitnessVoter {
   readonly pairing: Pairing
-  readonly vote: LentVote
+  readonly vote: WitnessVote
   readonly absence: Absence
-  readonly visits: WitnessPoller
-  readonly probes: Probes = new Probes()
-  readonly #deps: SeatDeps
+  readonly poller: WitnessPoller
+  readonly probes: WitnessProbes = new WitnessProbes()
+  readonly #deps: WitnessVoterDeps
   readonly #folder: RecordFolder
   readonly #slowest = new SlowestCall()
   readonly #ended = new AbortController()
@@ -68,13 +68,13 @@ export class Seat {
    */
   #troubledAt = Infinity
 
-  constructor(deps: SeatDeps, pairing: Pairing, init: { readonly electionMs: number }) {
+  constructor(deps: WitnessVoterDeps, pairing: Pairing, init: { readonly electionMs: number }) {
     const { clock, random, marks } = deps
     this.#deps = deps
     this.pairing = pairing
-    this.vote = new LentVote({ ...pairing, life: randomName(random) })
+    this.vote = new WitnessVote({ ...pairing, life: randomName(random) })
     this.absence = new Absence(init, clock.now())
-    this.visits = new WitnessPoller(clock.now())
+    this.poller = new WitnessPoller(clock.now())
     const answered = (call: WitnessCall): void => {
       if (call.askedAt >= this.#troubledAt) this.#slowest.answered(call, clock.now())
     }
@@ -96,16 +96,16 @@ export class Seat {
 
   /** Asks both machines to probe now. */
   check(): void {
-    this.visits.ask('probe')
+    this.poller.ask('probe')
     this.probes.ask(this.#unixMs)
   }
 
   /** Takes in the other machine's report. */
-  noted({ newest, probes, trouble }: SeatReport): void {
+  noted({ newest, probes, trouble }: VoterReport): void {
     if (trouble?.why === 'split') this.#split()
     this.told(newest)
-    const visit = this.probes.told(probes)
-    if (visit !== undefined) this.visits.ask(visit)
+    const access = this.probes.told(probes)
+    if (access !== undefined) this.poller.ask(access)
   }
 
   /** Takes in a record that the other machine, or an earlier run, saw at the witness. */
@@ -126,7 +126,7 @@ export class Seat {
   }
 
   /** @param theirs - the other machine's report, if it is recent */
-  tick(status: RaftStatus, theirs: SeatReport | undefined): void {
+  tick(status: RaftStatus, theirs: VoterReport | undefined): void {
     const { leader, term, commit, progress, membership, isDiskHung = false } = status
     const { clock, storage } = this.#deps
     const { third, self, other } = this.pairing
@@ -142,9 +142,9 @@ export class Seat {
     this.absence.tick(leader === self ? { match, durable: durable.index } : undefined, now)
     const { isAlone } = this.absence
     // A machine that hears nobody may itself be cut off.
-    if (isAlone || this.visits.hasFailed) this.#troubledAt = now
+    if (isAlone || this.poller.hasFailed) this.#troubledAt = now
     if (!this.#isSplit && (voters.includes(third) || votersOutgoing.includes(third))) {
-      const isWitnessHealthy = this.visits.trouble(now) === undefined
+      const isWitnessHealthy = this.poller.trouble(now) === undefined
       const index = Math.min(commit, durable.index)
       const agreed = { index, term: storage.term(index) ?? 0 }
       // A leader stored its log before its election, so what is not stored yet is of its own term.
@@ -158,15 +158,15 @@ export class Seat {
       this.vote.tick({ leader, term, ...log, ...pair, unixMs: this.#unixMs }, now)
     }
     const isWaiting = isAlone && this.#newest?.holder === other
-    const visit = this.visits.next({ wanted: this.vote.wanted?.number, isWaiting }, now)
-    if (visit !== undefined) void this.#visit(visit)
+    const access = this.poller.next({ wanted: this.vote.wanted?.number, isWaiting }, now)
+    if (access !== undefined) void this.#access(access)
   }
 
-  report(): SeatReport {
+  report(): VoterReport {
     const { third, other } = this.pairing
     const now = this.#deps.clock.now()
     const vote = this.#voteState()
-    const trouble = this.#ownTrouble(vote) ?? this.visits.trouble(now)
+    const trouble = this.#ownTrouble(vote) ?? this.poller.trouble(now)
     return {
       third,
       other,
@@ -175,14 +175,14 @@ export class Seat {
       isAlone: this.absence.isAlone,
       ...(this.#newest && { newest: this.#newest }),
       ...(trouble && { trouble }),
-      troubleMs: this.visits.troubleMs(now),
+      troubleMs: this.poller.troubleMs(now),
       slowestMs: this.#slowest.ms,
       probes: this.probes.own,
     }
   }
 
   /** Returns the problems that no single access reveals. */
-  #ownTrouble(vote: SeatReport['vote']): Trouble | undefined {
+  #ownTrouble(vote: VoterReport['vote']): Trouble | undefined {
     if (this.#isSplit) return { why: 'split' }
     if (this.probes.isApart) return { why: 'place-apart' }
     if (this.#hungAt !== undefined) return { why: 'disk-stuck' }
@@ -190,7 +190,7 @@ export class Seat {
     return isBehind ? { why: 'behind' } : undefined
   }
 
-  #voteState(): SeatReport['vote'] {
+  #voteState(): VoterReport['vote'] {
     const holder = this.#newest?.holder
     if (this.vote.isHolding) return 'mine'
     if (this.vote.wanted !== undefined || holder === this.pairing.self) return 'moving'
@@ -201,22 +201,22 @@ export class Seat {
     return Math.max(0, Math.floor(this.#deps.clock.unixMs()))
   }
 
-  async #visit(visit: Visit): Promise<void> {
+  async #access(access: Access): Promise<void> {
     const { clock } = this.#deps
     const { asked } = this.probes.theirs
     // The first record of a new voter may be slow to be created, and then to be visible here.
     const isLate = clock.now() >= (this.#foundedAt ?? Infinity) + FOUNDING_MS
     const isEarly = !this.#isFounder && !this.#isSettled && !isLate
-    const { newest, trouble: found, isReplaced } = await this.#find(visit)
+    const { newest, trouble: found, isReplaced } = await this.#find(access)
     if (this.#ended.signal.aborted) return
     const trouble: Trouble | undefined =
       isEarly && found?.why === 'place-empty' ? { why: 'forming' } : found
     if (isReplaced) this.vote.replaced()
     if (newest !== undefined) this.#learn(newest)
-    if (visit.type !== 'look') this.probes.did({ answered: asked })
-    this.visits.ended(visit, trouble, clock.now())
+    if (access.type !== 'poll') this.probes.did({ answered: asked })
+    this.poller.ended(access, trouble, clock.now())
     this.#logChange(trouble)
-    this.#deps.visited()
+    this.#deps.accessed()
   }
 
   #logChange(trouble: Trouble | undefined): void {
@@ -228,25 +228,25 @@ export class Seat {
     else logger.log('warn', 'the witness is failing', fields)
   }
 
-  async #find({ type }: Visit): Promise<FolderReading> {
+  async #find({ type }: Access): Promise<FolderReading> {
     const [known, { wanted }] = [this.#newest, this.vote]
     if (known !== undefined && wanted !== undefined) return await this.#folder.append(known, wanted)
-    const found = await this.#look(known)
+    const found = await this.#poll(known)
     const isHeld = known !== undefined && known === this.#newest && this.vote.isHolding
     if (isHeld && found.trouble?.why === 'place-lost' && !found.isReplaced) {
       return await this.#folder.repair(known)
     }
-    if (type === 'look' || found.trouble !== undefined) return found
+    if (type === 'poll' || found.trouble !== undefined) return found
     const written = this.probes.nextStamp(this.#unixMs)
     const probed = await this.#folder.probe(written)
     if (probed.trouble === undefined) this.probes.did({ written })
     return { ...found, ...probed }
   }
 
-  async #look(known: StoredRecord | undefined): Promise<FolderReading> {
+  async #poll(known: StoredRecord | undefined): Promise<FolderReading> {
     const { expected } = this.probes
-    if (expected === undefined || this.probes.isApart) return await this.#folder.look(known)
-    const [read, found] = await Promise.all([this.#folder.readProbe(), this.#folder.look(known)])
+    if (expected === undefined || this.probes.isApart) return await this.#folder.poll(known)
+    const [read, found] = await Promise.all([this.#folder.readProbe(), this.#folder.poll(known)])
     if (read.stamp !== undefined && found.trouble === undefined) {
       this.probes.compare({ expected, found: read.stamp }, this.#unixMs)
       const { third } = this.pairing

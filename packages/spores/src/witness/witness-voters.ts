@@ -13,7 +13,7 @@ import {
   isWitness,
   machinesOf,
   WITNESS_ID,
-  seatsOf,
+  witnessPartners,
   witnessId,
 } from '../core/witness/witness-names.ts'
 import {
@@ -25,7 +25,7 @@ import {
 } from '../core/witness/witness-offers.ts'
 import { NoteBoard, type NoteBoardDeps } from './note-board.ts'
 import type { Note } from './note-wire.ts'
-import { randomName, Seat, type SeatDeps } from './witness-voter.ts'
+import { randomName, WitnessVoter, type WitnessVoterDeps } from './witness-voter.ts'
 
 /**
  * The timeout of a check. It also waits for the other machine, which may report a silent witness.
@@ -39,7 +39,7 @@ const HAND_OVER_PATIENCE_MS = 3_000
 /** The longest that a stopping replica waits to release the vote. */
 const LEAVE_MS_MAX = 2_000
 
-export interface WitnessVotersDeps extends Omit<SeatDeps, 'taken' | 'visited'>, NoteBoardDeps {
+export interface WitnessVotersDeps extends Omit<WitnessVoterDeps, 'taken' | 'accessed'>, NoteBoardDeps {
   readonly member: () => Pick<
     RaftMember<unknown>,
     'id' | 'state' | 'status' | 'campaign' | 'transferLeadership'
@@ -52,20 +52,20 @@ interface Search {
   readonly term: number
   readonly since: MonotonicMs
   /** The offers, by witness id. */
-  offers: ReadonlyMap<string, Seat>
+  offers: ReadonlyMap<string, WitnessVoter>
 }
 
 export class WitnessVoters implements ThirdVoter, WitnessPort {
   readonly #deps: WitnessVotersDeps
   readonly #init: { readonly electionMs: number }
   readonly #board: NoteBoard
-  readonly #seats = new Map<RaftId, Seat>()
+  readonly #voters = new Map<RaftId, WitnessVoter>()
   readonly #ended = new AbortController()
   /** The callbacks to run after each tick. */
   readonly #waiting = new Set<() => void>()
   #search: Search | undefined
   /** The witness voters of the latest membership, each with the other machine. */
-  #voting: { membership: RaftStatus['membership']; seats: ReadonlyMap<RaftId, RaftId> } | undefined
+  #voting: { membership: RaftStatus['membership']; voters: ReadonlyMap<RaftId, RaftId> } | undefined
   #cancelTick = (): void => {}
 
   constructor(deps: WitnessVotersDeps, init: { readonly electionMs: number }) {
@@ -90,7 +90,7 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
     this.#ended.abort()
     this.#cancelTick()
     this.#post()
-    this.#keepSeats(new Map())
+    this.#keepVoters(new Map())
     for (const recheck of this.#waiting) recheck()
   }
 
@@ -101,12 +101,12 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
   }
 
   step(message: Message, durable: EntryId): Message | undefined {
-    return this.#seats.get(message.to)?.vote.answer(message, durable)
+    return this.#voters.get(message.to)?.vote.answer(message, durable)
   }
 
   heard(from: RaftId): void {
     const { clock, member } = this.#deps
-    for (const { pairing, absence } of this.#seats.values()) {
+    for (const { pairing, absence } of this.#voters.values()) {
       // During a membership change, a third machine may lead.
       if (from === pairing.other || from === member().state.leader) absence.heard(clock.now())
     }
@@ -116,15 +116,15 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
 
   /** Returns the other machines of this member's pairs. */
   partners(): readonly NodeId[] {
-    return [...this.#seats.values()].map(({ pairing }) => nodeOf(pairing.other))
+    return [...this.#voters.values()].map(({ pairing }) => nodeOf(pairing.other))
   }
 
   /** Takes in whether probes find a machine down, and acts without waiting for a regular tick. */
   probed(node: NodeId, isDown: boolean): void {
     const { clock } = this.#deps
-    const seats = [...this.#seats.values()].filter(({ pairing }) => nodeOf(pairing.other) === node)
-    for (const { absence } of seats) absence.probed(isDown, clock.now())
-    if (!isDown || seats.length === 0) return
+    const voters = [...this.#voters.values()].filter(({ pairing }) => nodeOf(pairing.other) === node)
+    for (const { absence } of voters) absence.probed(isDown, clock.now())
+    if (!isDown || voters.length === 0) return
     this.#cancelTick()
     this.#cancelTick = clock.schedule(clock.now() + LEADER_HEAD_START_MS, () => this.tick())
     this.tick()
@@ -132,7 +132,7 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
 
   // ---- timers
 
-  /** Advances all seats. It is called ten times a second. */
+  /** Advances all voters. It is called ten times a second. */
   tick(): void {
     if (this.#ended.signal.aborted) return
     const status = this.#deps.member().status()
@@ -140,12 +140,12 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
     if (membership !== this.#voting?.membership) {
       const all = [...membership.voters, ...membership.votersOutgoing, ...membership.learners]
       this.#board.address(machinesOf([...new Set(all)]).filter((one) => one !== id))
-      this.#voting = { membership, seats: seatsOf(membership, id) }
+      this.#voting = { membership, voters: witnessPartners(membership, id) }
     }
-    const { seats } = this.#voting
+    const { voters } = this.#voting
     const offered = this.#offered(status)
-    this.#keepSeats(offered.length === 0 ? seats : new Map([...offered, ...seats]))
-    for (const seat of this.#seats.values()) seat.tick(status, this.#board.reportOf(seat.pairing))
+    this.#keepVoters(offered.length === 0 ? voters : new Map([...offered, ...voters]))
+    for (const voter of this.#voters.values()) voter.tick(status, this.#board.reportOf(voter.pairing))
     if (status.leader === id && status.transferee === undefined) this.#handOverIfStuck()
     this.#post()
     for (const recheck of this.#waiting) recheck()
@@ -156,7 +156,7 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
    * renewed here for as long as the witness needs.
    */
   #handOverIfStuck(): void {
-    for (const { hungMs, pairing } of this.#seats.values()) {
+    for (const { hungMs, pairing } of this.#voters.values()) {
       if (hungMs === undefined || !this.standing()?.mayDie.includes(nodeOf(pairing.self))) continue
       const isDue =
         this.#board.reportOf(pairing)?.vote === 'mine' || hungMs >= HAND_OVER_PATIENCE_MS
@@ -174,38 +174,38 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
     if (this.#search !== undefined) return own.map(({ third, other }) => [third, other])
     const note = this.#board.of(leader)
     if (note === undefined) return []
-    const offered = note.seats.filter(({ third, other }) => other === id && isWitness(third))
+    const offered = note.reports.filter(({ third, other }) => other === id && isWitness(third))
     return offered.slice(-WITNESSES_MAX).map(({ third }) => [third, note.from])
   }
 
-  #keepSeats(wanted: ReadonlyMap<RaftId, RaftId>): void {
-    for (const [third, seat] of this.#seats) {
-      if (wanted.get(third) === seat.pairing.other) continue
-      seat.end()
-      this.#seats.delete(third)
+  #keepVoters(wanted: ReadonlyMap<RaftId, RaftId>): void {
+    for (const [third, voter] of this.#voters) {
+      if (wanted.get(third) === voter.pairing.other) continue
+      voter.end()
+      this.#voters.delete(third)
     }
-    for (const [third, other] of wanted) if (!this.#seats.has(third)) this.#seat({ third, other })
+    for (const [third, other] of wanted) if (!this.#voters.has(third)) this.#addVoter({ third, other })
   }
 
-  #seat(of: { readonly third: RaftId; readonly other: RaftId }): Seat {
+  #addVoter(of: { readonly third: RaftId; readonly other: RaftId }): WitnessVoter {
     const member = this.#deps.member()
     const taken = (): void => {
-      if (member.state.leader === undefined || this.#seats.get(of.third)?.absence.isAlone) {
+      if (member.state.leader === undefined || this.#voters.get(of.third)?.absence.isAlone) {
         member.campaign()
       }
     }
-    const deps = { ...this.#deps, taken, visited: () => this.tick() }
-    const seat = new Seat(deps, { ...of, self: member.id }, this.#init)
-    this.#seats.set(of.third, seat)
-    return seat
+    const deps = { ...this.#deps, taken, accessed: () => this.tick() }
+    const voter = new WitnessVoter(deps, { ...of, self: member.id }, this.#init)
+    this.#voters.set(of.third, voter)
+    return voter
   }
 
-  #noted({ from, isLeaving, seats }: Note): void {
-    for (const [third, seat] of this.#seats) {
-      if (seat.pairing.other !== from) continue
-      const report = seats.find((one) => one.third === third)
-      if (report !== undefined) seat.noted(report)
-      if (isLeaving) seat.absence.left(this.#deps.clock.now())
+  #noted({ from, isLeaving, reports }: Note): void {
+    for (const [third, voter] of this.#voters) {
+      if (voter.pairing.other !== from) continue
+      const report = reports.find((one) => one.third === third)
+      if (report !== undefined) voter.noted(report)
+      if (isLeaving) voter.absence.left(this.#deps.clock.now())
     }
     this.tick()
   }
@@ -215,7 +215,7 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
       from: this.#deps.member().id,
       isLeaving: this.#ended.signal.aborted,
       places: this.#witnessIds(),
-      seats: [...this.#seats.values()].map((seat) => seat.report()),
+      reports: [...this.#voters.values()].map((voter) => voter.report()),
     })
   }
 
@@ -224,12 +224,12 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
     return ids.filter((id) => WITNESS_ID.test(id)).slice(0, WITNESSES_MAX)
   }
 
-  /** Waits until `isDone` holds for all seats, or for at most `ms`. */
-  async #until(isDone: (seat: Seat) => boolean, ms: number): Promise<void> {
+  /** Waits until `isDone` holds for all voters, or for at most `ms`. */
+  async #until(isDone: (voter: WitnessVoter) => boolean, ms: number): Promise<void> {
     const { clock } = this.#deps
     const { promise, resolve } = Promise.withResolvers<void>()
     const recheck = (): void => {
-      if ([...this.#seats.values()].every(isDone)) resolve()
+      if ([...this.#voters.values()].every(isDone)) resolve()
     }
     const cancel = clock.schedule(clock.now() + ms, resolve)
     this.#waiting.add(recheck)
@@ -242,9 +242,9 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
   // ---- for membership planning
 
   isListed(third: RaftId): boolean {
-    const seat = this.#seats.get(third)
-    if (seat && isCopied([seat.report(), this.#board.reportOf(seat.pairing)])) return false
-    const theirs = this.#board.of(seat?.pairing.other)?.places ?? []
+    const voter = this.#voters.get(third)
+    if (voter && isCopied([voter.report(), this.#board.reportOf(voter.pairing)])) return false
+    const theirs = this.#board.of(voter?.pairing.other)?.places ?? []
     return [...this.#witnessIds(), ...theirs].includes(addressOf(third).place)
   }
 
@@ -263,7 +263,7 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
     const places = witnessesToTry({ own: this.#witnessIds(), theirs, searchedMs })
     search.offers = new Map(places.map((place) => [place, this.#offerAt(place, search)]))
     const accepted = [...search.offers.values()].find(
-      (seat) => isAccepted(seat.report()) && isAccepted(this.#board.reportOf(seat.pairing)),
+      (voter) => isAccepted(voter.report()) && isAccepted(this.#board.reportOf(voter.pairing)),
     )
     return accepted?.pairing.third
   }
@@ -274,29 +274,29 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
     const { voters } = this.#deps.member().status().membership
     const third = voters.find(isWitness)
     if (third === undefined || !voters.includes(partner)) return true
-    const ours = this.#seats.get(third)?.report()
+    const ours = this.#voters.get(third)?.report()
     const theirs = this.#board.reportOf({ third, other: partner })
     return ours !== undefined && theirs !== undefined && needsReplacement([ours, theirs])
   }
 
-  #offerAt(place: string, { offers, partner }: Search): Seat {
+  #offerAt(place: string, { offers, partner }: Search): WitnessVoter {
     const known = offers.get(place)
     if (known !== undefined && !isFailedOffer(known.report())) return known
     const third = witnessId({ place, name: randomName(this.#deps.random) })
-    const seat = this.#seat({ third, other: partner })
-    seat.found()
-    return seat
+    const voter = this.#addVoter({ third, other: partner })
+    voter.found()
+    return voter
   }
 
   // ---- for the status
 
   /** Has both machines test the witness now. Resolves when `standing` reflects the result. */
   async check(): Promise<void> {
-    for (const seat of this.#seats.values()) seat.check()
+    for (const voter of this.#voters.values()) voter.check()
     this.tick()
-    await this.#until(({ visits, probes, absence, pairing }) => {
+    await this.#until(({ poller, probes, absence, pairing }) => {
       const isAway = absence.isAlone || this.#board.reportOf(pairing) === undefined
-      return visits.isAtRest && (isAway || probes.isAnswered)
+      return poller.isAtRest && (isAway || probes.isAnswered)
     }, WITNESS_CHECK_MS_MAX)
   }
 
@@ -314,7 +314,7 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
     const sideOf = (id: RaftId): PairSide => ({
       node: nodeOf(id),
       report:
-        id === self ? this.#seats.get(third)?.report() : this.#board.reportOf({ third, other: id }),
+        id === self ? this.#voters.get(third)?.report() : this.#board.reportOf({ third, other: id }),
     })
     const { place: id } = addressOf(third)
     const place = this.#deps.places().find((named) => named.id === id) ?? { id }
@@ -328,12 +328,12 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
     if (!this.#board.of(other)?.places.some((place) => own.includes(place))) {
       return { mayDie: [], limit: { why: 'unable', node: nodeOf(other) } }
     }
-    const [seat] = this.#seats.values()
-    if (seat === undefined) return undefined
-    const [ours, theirs] = [seat.report(), this.#board.reportOf(seat.pairing)].map((report) =>
+    const [voter] = this.#voters.values()
+    if (voter === undefined) return undefined
+    const [ours, theirs] = [voter.report(), this.#board.reportOf(voter.pairing)].map((report) =>
       report?.trouble?.why === 'forming' ? undefined : report?.trouble,
     )
     const trouble = ours ?? theirs ?? { why: 'forming' }
-    return { mayDie: [], limit: { ...trouble, node: nodeOf(ours ? seat.pairing.self : other) } }
+    return { mayDie: [], limit: { ...trouble, node: nodeOf(ours ? voter.pairing.self : other) } }
   }
 }

@@ -8,7 +8,7 @@ import { createPrimaryClient } from '../../src/client/primary-client.ts'
 import { createPrimaryLeases } from '../../src/leases/primary-leases.ts'
 import type { LocalServer, PrimaryClient, PrimaryClientInit } from '../../src/client/ports.ts'
 import { MESSAGE_BYTES_MAX } from '../../src/constants.ts'
-import { fitAnswers } from '../../src/core/protocol/fit-responses.ts'
+import { fitResponses } from '../../src/core/protocol/fit-responses.ts'
 import { PrimaryState, type PrimaryStateInit } from '../../src/core/state/primary-state.ts'
 import { Replica } from '../../src/replica/replica.ts'
 import { LeaseLoop } from '../../src/leases/lease-loopback.ts'
@@ -203,7 +203,7 @@ export class TestGroup implements AsyncDisposable {
       const { replica } = server
       if (replica === undefined) throw new Error('it is killed')
       return encodeAnswers(
-        fitAnswers(await replica.server.serve(from, asked, signal), MESSAGE_BYTES_MAX),
+        fitResponses(await replica.server.serve(from, asked, signal), MESSAGE_BYTES_MAX),
       )
     })
   }

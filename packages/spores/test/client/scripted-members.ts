@@ -4,7 +4,7 @@ import { createSeededRandom, createVirtualClock, type VirtualClock } from '@myce
 import { createPrimaryClient } from '../../src/client/primary-client.ts'
 import type { PrimaryClient, PrimaryClientInit } from '../../src/client/ports.ts'
 import { MESSAGE_BYTES_MAX } from '../../src/constants.ts'
-import { fitAnswers } from '../../src/core/protocol/fit-responses.ts'
+import { fitResponses } from '../../src/core/protocol/fit-responses.ts'
 import type {
   PrimaryAnswer,
   PrimaryFailure,
@@ -177,7 +177,7 @@ export class ScriptedMembers implements AsyncDisposable {
       if (answer instanceof Error) throw answer
       return answer === undefined ? await never(signal) : await answer
     })
-    return encodeAnswers(fitAnswers(await Promise.all(answers), MESSAGE_BYTES_MAX))
+    return encodeAnswers(fitResponses(await Promise.all(answers), MESSAGE_BYTES_MAX))
   }
 }
 

@@ -7,7 +7,7 @@ import { expect } from 'vitest'
 import { LeaderLink } from '../../src/leases/leader-link.ts'
 import type { LeaderSource, LeaseTransport } from '../../src/client/ports.ts'
 import type { LeaseLoop } from '../../src/leases/lease-loopback.ts'
-import { LeaseSwitch } from '../../src/leases/lease-switch.ts'
+import { LeaseLinks } from '../../src/leases/lease-switch.ts'
 
 export const [SELF, A, B] = ['self', 'a', 'b'] as NodeId[] as [NodeId, NodeId, NodeId]
 
@@ -46,11 +46,11 @@ class Leaders implements LeaderSource {
 export class Member {
   readonly heard: string[] = []
   leader: NodeId | undefined
-  readonly end: LeaseSwitch
+  readonly end: LeaseLinks
 
   constructor(clock: VirtualClock, transport: LeaseTransport, loop?: LeaseLoop) {
     const member = this
-    this.end = new LeaseSwitch({
+    this.end = new LeaseLinks({
       clock,
       transport,
       ...(loop && { loop }),

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
-import type { SeatReport } from '../../src/core/witness/pair-standing.ts'
+import type { VoterReport } from '../../src/core/witness/pair-standing.ts'
 import { isSameNews, type Note } from '../../src/witness/note-wire.ts'
 
 const NEWEST = { number: 1, at: 1, bytes: Uint8Array.of(1) }
 const PROBES = { asked: 1, answered: 1, written: 1, isShared: true }
-const SEAT: SeatReport = {
+const SEAT: VoterReport = {
   third: '@third/nas/one',
   other: 'b/1',
   isSettled: true,
@@ -16,7 +16,7 @@ const SEAT: SeatReport = {
   slowestMs: 1,
   probes: PROBES,
 }
-const NOTE: Note = { from: 'a/1', isLeaving: false, places: ['nas'], seats: [SEAT] }
+const NOTE: Note = { from: 'a/1', isLeaving: false, places: ['nas'], reports: [SEAT] }
 
 /** Other values for every field, so that a new field cannot be forgotten. */
 type Changes<Value> = { readonly [Field in keyof Required<Value>]: readonly Value[Field][] }
@@ -29,7 +29,7 @@ function variantsOf<Value>(value: Value, changes: Partial<Changes<Value>>): Valu
 
 it('every change of a note is news, except the duration of a trouble', () => {
   const probes = { asked: [2], answered: [2], written: [2], isShared: [false] }
-  const seats = variantsOf(SEAT, {
+  const reports = variantsOf(SEAT, {
     third: ['@third/nas/two'],
     other: ['c/1'],
     isSettled: [false],
@@ -39,16 +39,16 @@ it('every change of a note is news, except the duration of a trouble', () => {
     trouble: [undefined, { why: 'place-full' }, { why: 'place-away', error: 'refused' }],
     troubleMs: [],
     slowestMs: [2],
-    probes: variantsOf(PROBES, probes satisfies Changes<SeatReport['probes']>),
-  } satisfies Changes<SeatReport>)
+    probes: variantsOf(PROBES, probes satisfies Changes<VoterReport['probes']>),
+  } satisfies Changes<VoterReport>)
   const notes = variantsOf(NOTE, {
     from: ['a/2'],
     isLeaving: [true],
     places: [[], ['other']],
-    seats: [[], ...seats.map((seat) => [seat])],
+    reports: [[], ...reports.map((seat) => [seat])],
   } satisfies Changes<Note>)
   expect(notes.filter((note) => isSameNews(note, NOTE) || isSameNews(NOTE, note))).toEqual([])
-  expect(isSameNews(structuredClone(NOTE), { ...NOTE, seats: [{ ...SEAT, troubleMs: 9 }] })).toBe(
+  expect(isSameNews(structuredClone(NOTE), { ...NOTE, reports: [{ ...SEAT, troubleMs: 9 }] })).toBe(
     true,
   )
 })

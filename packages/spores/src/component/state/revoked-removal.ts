@@ -77,7 +77,7 @@ export class RevokedRemoval implements AsyncDisposable {
       if (!ports.isRevoked(node)) continue
       await attempt(key, () => ports.deleteRecord(key, signal))
     }
-    this.#tell(failures)
+    this.#logFailures(failures)
   }
 
   async #members(signal: AbortSignal): Promise<ReadonlySet<NodeId>> {
@@ -90,7 +90,7 @@ export class RevokedRemoval implements AsyncDisposable {
     }
   }
 
-  #tell(failures: readonly string[]): void {
+  #logFailures(failures: readonly string[]): void {
     const [error] = failures
     const text = failures.join('\n')
     if (text === this.#failures || this.#stopped.signal.aborted) return

@@ -60,12 +60,12 @@ export function createState(
   context: StateContext,
   config: StateConfig,
 ): Providing<typeof STATE_COMMANDS, PrimaryState & WithKeySpaces & WithRegistry> {
-  const part = new StateManager(context, config)
-  const { primary, network, leaseListener } = part
-  const directory = new ServiceDirectory({ ...context, registry: () => part.registry })
+  const manager = new StateManager(context, config)
+  const { primary, network, leaseListener } = manager
+  const directory = new ServiceDirectory({ ...context, registry: () => manager.registry })
   return {
-    start: () => part.start(),
-    handlers: stateHandlers(part),
+    start: () => manager.start(),
+    handlers: stateHandlers(manager),
     provides: {
       state: primary.state,
       leases: primary.leases,
@@ -74,18 +74,18 @@ export function createState(
       primary,
       network,
       serviceDirectory: directory,
-      registry: () => part.registry,
+      registry: () => manager.registry,
       leaseDoor: leaseListener,
-      keptPlaces: part.keptPlaces,
-      listLeases: () => leaseList(part),
-      askState: (ask) => askState(part, ask),
+      keptPlaces: manager.keptPlaces,
+      listLeases: () => leaseList(manager),
+      askState: (ask) => askState(manager, ask),
     },
     ...drainHooksOf(context, primary),
     placer: {
       forecast: async (options) =>
         (await import('./forecast.ts')).forecastVotes(context, primary, options),
     },
-    checks: () => [checkOf(shownStatusOf(part))],
+    checks: () => [checkOf(shownStatusOf(manager))],
     findings: ({ isPoll }) => {
       const status = primary.status()
       return [...faultsOf(status, context.membership.node), ...(isPoll ? [] : warningsOf(status))]
@@ -93,7 +93,7 @@ export function createState(
     metrics: () => metricsOf(primary.status()),
     refresh: async () => await primary.checkPlace?.(),
     status: () => {
-      const status = shownStatusOf(part)
+      const status = shownStatusOf(manager)
       const fields = { primary: primaryStatusOf(status) }
       return { fields, summary: status.message }
     },
@@ -110,16 +110,16 @@ export function createState(
         return error && describeFailure(error).message
       },
       handOff: async (options) => void (await primary.members(options)),
-      announce: (description) => part.announce(description),
+      announce: (description) => manager.announce(description),
       offer: (offers) => directory.offer(offers),
-      nodes: () => part.registry?.nodes ?? [],
-      watch: (...watch) => part.watch(...watch),
+      nodes: () => manager.registry?.nodes ?? [],
+      watch: (...watch) => manager.watch(...watch),
       hasRecords: async (prefix, options) =>
         (await primary.state.range({ prefix }, { ...options, limit: 1 })).items.length > 0,
     },
     [Symbol.asyncDispose]: async () => {
       await directory[Symbol.asyncDispose]()
-      await part[Symbol.asyncDispose]()
+      await manager[Symbol.asyncDispose]()
     },
   }
 }

@@ -7,7 +7,7 @@ import { PAUSE_MS_MAX, PAUSE_MS_MIN, PAUSE_SHARE } from '../../constants.ts'
  * that fraction late, and the number of retries grows logarithmically. Half of each pause is
  * random, so that clients do not retry in step.
  */
-export class GrowingPause {
+export class Backoff {
   readonly #random: Pick<Random, 'below'>
   #since: MonotonicMs | undefined
 

@@ -4,13 +4,13 @@
  * responses.
  */
 import type { MonotonicMs, NodeId, Random } from '@mycelium/interface'
-import { GrowingPause } from './backoff.ts'
+import { Backoff } from './backoff.ts'
 
 /** How long a leader query may go unanswered before the next node is asked as well. */
 export const ASK_PATIENCE_MS = 50
 
 export class LeaderSearch {
-  readonly #pause: GrowingPause
+  readonly #pause: Backoff
   #leader: NodeId | undefined
   /** True if the presumed leader is silent. It stays presumed until another is named. */
   #isSuspected = false
@@ -27,7 +27,7 @@ export class LeaderSearch {
   #askAt: MonotonicMs = -Infinity
 
   constructor(random: Pick<Random, 'below'>) {
-    this.#pause = new GrowingPause(random)
+    this.#pause = new Backoff(random)
   }
 
   /** The presumed leader. */

@@ -15,7 +15,7 @@ const UNIT_BYTES = 3
  * Replaces the responses that would exceed `bytesMax` with `busy`, so that the client retries them
  * in a smaller batch. Only reads can be large, so an executed operation keeps its response.
  */
-export function fitAnswers(
+export function fitResponses(
   answers: readonly PrimaryAnswer[],
   bytesMax: number,
 ): readonly PrimaryAnswer[] {

@@ -5,7 +5,7 @@
  * member that is down at the first use does not prevent it.
  */
 import type { KeyValue, MonotonicMs, NodeId } from '@mycelium/interface'
-import { ABLE_FRESH_MS, REASON_BYTES_MAX, UNABLE_FRESH_MS } from '../../constants.ts'
+import { SUPPORTED_FRESH_MS, REASON_BYTES_MAX, UNSUPPORTED_FRESH_MS } from '../../constants.ts'
 import type { Command, PrimaryAnswer } from '../protocol/model.ts'
 import { type CommandOutcome, failed } from '../protocol/outcomes.ts'
 import type { Extensions } from '../protocol/extensions.ts'
@@ -15,7 +15,7 @@ const ABLE_KEY = 'primary/extensions'
 /** How long a first use waits for the answer of a recorded member. */
 const PATIENCE_MS = 1_000
 /** How long a verdict is valid, in ms. A first use needs a recent one. */
-const FRESH = { able: ABLE_FRESH_MS, unable: UNABLE_FRESH_MS } as const
+const FRESH = { able: SUPPORTED_FRESH_MS, unable: UNSUPPORTED_FRESH_MS } as const
 const FRESH_AT_USE = { able: PATIENCE_MS, unable: 250 } as const
 
 /** What a node's answers say of its version. */

@@ -4,7 +4,7 @@
  * snapshot.
  */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
-import { ABLE_FRESH_MS, REASON_BYTES_MAX, UNABLE_FRESH_MS } from '../../constants.ts'
+import { SUPPORTED_FRESH_MS, REASON_BYTES_MAX, UNSUPPORTED_FRESH_MS } from '../../constants.ts'
 import type { Command, PrimaryAnswer, PrimaryRequest } from '../protocol/model.ts'
 import { TtlClocks } from './ttl-clocks.ts'
 import { encodeSpaceChange } from '../spaces/change-codec.ts'
@@ -59,7 +59,7 @@ export class LeaderSpaces {
   /** Returns whether a node supports key spaces. It is false while the probe is pending. */
   #isAble(node: NodeId, now: MonotonicMs): boolean {
     for (const [one, { isAble, at }] of this.#probes) {
-      const freshMs = isAble === false ? UNABLE_FRESH_MS : ABLE_FRESH_MS
+      const freshMs = isAble === false ? UNSUPPORTED_FRESH_MS : SUPPORTED_FRESH_MS
       if (now - at >= freshMs) this.#probes.delete(one)
     }
     const known = this.#probes.get(node)

@@ -1,7 +1,7 @@
 import type { MonotonicMs } from '@mycelium/interface'
 import type { LogIndex } from '@mycelium/raft/core'
 import { LEADER_HEAD_START_MS, TICK_GAP_MS_MAX } from '../../constants.ts'
-import { Stall } from './disk-stall.ts'
+import { DiskStall } from './disk-stall.ts'
 
 /** Messages that arrive this soon after a member's goodbye count as sent before it. */
 const GOOD_BYE_MS = 300
@@ -20,7 +20,7 @@ const STUCK_PATIENCE = 2
  */
 export class Absence {
   readonly #electionMs: number
-  readonly #disk = new Stall()
+  readonly #disk = new DiskStall()
   #countedAt: MonotonicMs
   #heardAt: MonotonicMs = -Infinity
   #leftAt: MonotonicMs = -Infinity

@@ -3,7 +3,7 @@ import type { LogIndex } from '@mycelium/raft/core'
 import { TICK_GAP_MS_MAX } from '../../constants.ts'
 
 /** Measures how long a disk has had entries to store and stored none, while this process ran. */
-export class Stall {
+export class DiskStall {
   #ms = 0
   #stored: LogIndex = 0
   #countedAt: MonotonicMs = -Infinity

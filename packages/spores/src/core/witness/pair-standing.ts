@@ -81,7 +81,7 @@ export interface PairStanding {
 export const VOTE_STATES = ['free', 'mine', 'theirs', 'moving'] as const
 
 /** One machine's report about one witness voter. */
-export interface SeatReport {
+export interface VoterReport {
   readonly third: RaftId
   /** The other machine of the pair. */
   readonly other: RaftId
@@ -100,11 +100,11 @@ export interface SeatReport {
 export interface PairSide {
   readonly node: NodeId
   /** `undefined` if no report from it has arrived. */
-  readonly report: SeatReport | undefined
+  readonly report: VoterReport | undefined
 }
 
 type Verdict = Pick<PairStanding, 'mayDie' | 'limit' | 'blockedBy'>
-type HeardSide = PairSide & { readonly report: SeatReport }
+type HeardSide = PairSide & { readonly report: VoterReport }
 
 /**
  * Combines both machines' reports.
@@ -135,7 +135,7 @@ function isStuck({ report }: PairSide): boolean {
   return report?.trouble?.why === 'disk-stuck'
 }
 
-function isHolding(report: SeatReport | undefined): boolean {
+function isHolding(report: VoterReport | undefined): boolean {
   return report?.vote === 'mine' && report.trouble?.why !== 'disk-stuck'
 }
 

@@ -33,13 +33,13 @@ export function machinesOf(ids: readonly RaftId[]): RaftId[] {
 }
 
 /** Returns the witness voters for which `self` may act, each with the other machine of its pair. */
-export function seatsOf(membership: Membership, self: RaftId): Map<RaftId, RaftId> {
-  const seats = new Map<RaftId, RaftId>()
+export function witnessPartners(membership: Membership, self: RaftId): Map<RaftId, RaftId> {
+  const partners = new Map<RaftId, RaftId>()
   for (const half of [membership.votersOutgoing, membership.voters]) {
     const third = half.find(isWitness)
     const other = machinesOf(half).find((id) => id !== self)
     if (third === undefined || other === undefined) continue
-    if (half.length === 3 && half.includes(self)) seats.set(third, other)
+    if (half.length === 3 && half.includes(self)) partners.set(third, other)
   }
-  return seats
+  return partners
 }

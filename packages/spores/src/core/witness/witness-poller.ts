@@ -13,23 +13,23 @@ const PROBE_EVERY_MS = 3_600_000
 const WITNESS_PAUSE_MS_MIN = 100
 const WITNESS_PAUSE_MS_MAX = 2_000
 
-/** One access to the witness. `look` reads, `probe` also writes, and `create` creates a record. */
-export type Visit = { readonly at: MonotonicMs } & (
-  | { readonly type: 'look' | 'probe' }
+/** One access to the witness. `poll` reads, `probe` also writes, and `create` creates a record. */
+export type Access = { readonly at: MonotonicMs } & (
+  | { readonly type: 'poll' | 'probe' }
   | { readonly type: 'create'; readonly number: number }
 )
 
 /** Schedules the accesses to a witness voter's records, and tracks the witness's health. */
 export class WitnessPoller {
   /** The latest access. Only its result counts, because a creation does not wait for a read. */
-  #current: Visit | undefined
+  #current: Access | undefined
   #trouble: Trouble | undefined = { why: 'forming' }
   #troubleAt: MonotonicMs
   #endedAt: MonotonicMs = -Infinity
   #writtenAt: MonotonicMs = -Infinity
   #pauseMs = 0
   #triedNumber = 0
-  #asked: 'look' | 'probe' | undefined
+  #asked: 'poll' | 'probe' | undefined
 
   constructor(now: MonotonicMs) {
     this.#troubleAt = now
@@ -55,7 +55,7 @@ export class WitnessPoller {
     return this.#trouble === undefined ? 0 : Math.floor(now - this.#troubleAt)
   }
 
-  ask(type: 'look' | 'probe'): void {
+  ask(type: 'poll' | 'probe'): void {
     if (this.#asked !== 'probe') this.#asked = type
   }
 
@@ -68,7 +68,7 @@ export class WitnessPoller {
   next(
     { wanted, isWaiting }: { readonly wanted: number | undefined; readonly isWaiting: boolean },
     now: MonotonicMs,
-  ): Visit | undefined {
+  ): Access | undefined {
     const isNew = wanted !== undefined && wanted !== this.#triedNumber
     const isEager = wanted !== undefined || isWaiting || this.#trouble !== undefined
     if (isNew || !isEager) this.#pauseMs = 0
@@ -83,15 +83,15 @@ export class WitnessPoller {
     this.#triedNumber = wanted ?? this.#triedNumber
     this.#current =
       wanted === undefined
-        ? { type: isProbe ? 'probe' : 'look', at: now }
+        ? { type: isProbe ? 'probe' : 'poll', at: now }
         : { type: 'create', number: wanted, at: now }
     return this.#current
   }
 
-  ended(visit: Visit, trouble: Trouble | undefined, now: MonotonicMs): void {
-    if (visit !== this.#current) return
+  ended(access: Access, trouble: Trouble | undefined, now: MonotonicMs): void {
+    if (access !== this.#current) return
     if (this.#trouble === undefined) this.#troubleAt = now
-    if (visit.type !== 'look') this.#writtenAt = now
+    if (access.type !== 'poll') this.#writtenAt = now
     this.#current = undefined
     // After a recovery, repeat at once: only an access to a working witness measures its latency.
     this.#endedAt = this.hasFailed && trouble === undefined ? -Infinity : now

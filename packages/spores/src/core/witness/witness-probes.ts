@@ -24,7 +24,7 @@ export interface ProbeReport {
 
 export const NO_PROBES: ProbeReport = { asked: 0, answered: 0, written: 0, isShared: false }
 
-export class Probes {
+export class WitnessProbes {
   #own = NO_PROBES
   #theirs = NO_PROBES
   #stamp = 0
@@ -68,11 +68,11 @@ export class Probes {
   }
 
   /** Takes in the other machine's report, and returns the access that it calls for. */
-  told(theirs: ProbeReport): 'probe' | 'look' | undefined {
+  told(theirs: ProbeReport): 'probe' | 'poll' | undefined {
     const before = this.#theirs
     this.#theirs = theirs
     if (theirs.asked !== before.asked) return 'probe'
-    return theirs.written === before.written ? undefined : 'look'
+    return theirs.written === before.written ? undefined : 'poll'
   }
 
   did(what: Partial<Pick<ProbeReport, 'answered' | 'written'>>): void {

@@ -64,7 +64,7 @@ export interface LentVoteInit {
 
 export const NO_ENTRY: EntryId = { term: 0, index: 0 }
 
-export class LentVote {
+export class WitnessVote {
   readonly #init: LentVoteInit
   #hold: Hold = 'idle'
   #newest: VoteRecord | undefined

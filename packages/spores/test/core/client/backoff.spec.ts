@@ -1,7 +1,7 @@
 import { createSeededRandom } from '@mycelium/simulator'
 import { describe, expect, it } from 'vitest'
 import { PAUSE_MS_MAX, PAUSE_MS_MIN, PAUSE_SHARE } from '../../../src/constants.ts'
-import { GrowingPause } from '../../../src/core/client/backoff.ts'
+import { Backoff } from '../../../src/core/client/backoff.ts'
 
 describe('a growing backoff pause', () => {
   it.each([
@@ -11,7 +11,7 @@ describe('a growing backoff pause', () => {
     [PAUSE_MS_MAX / PAUSE_SHARE, PAUSE_MS_MAX],
     [1e9, PAUSE_MS_MAX],
   ])('after %d ms is at most %d, and at least half of that', (since, most) => {
-    const pause = new GrowingPause(createSeededRandom(1))
+    const pause = new Backoff(createSeededRandom(1))
     pause.begin(1_000)
     const pauses = Array.from({ length: 200 }, () => pause.after(1_000 + since) - 1_000 - since)
     expect(Math.min(...pauses)).toBeGreaterThanOrEqual(most / 2)
@@ -20,7 +20,7 @@ describe('a growing backoff pause', () => {
   })
 
   it('is short again after end()', () => {
-    const pause = new GrowingPause(createSeededRandom(1))
+    const pause = new Backoff(createSeededRandom(1))
     pause.begin(0)
     expect(pause.after(100_000) - 100_000).toBeGreaterThan(PAUSE_MS_MIN)
     pause.end()

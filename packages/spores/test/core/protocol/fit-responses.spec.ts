@@ -2,7 +2,7 @@
 import type { KeyValue } from '@mycelium/interface'
 import { describe, expect, it } from 'vitest'
 import { MESSAGE_BYTES_MAX } from '../../../src/constants.ts'
-import { fitAnswers } from '../../../src/core/protocol/fit-responses.ts'
+import { fitResponses } from '../../../src/core/protocol/fit-responses.ts'
 import type { PrimaryAnswer } from '../../../src/core/protocol/model.ts'
 import { encodeAnswers } from '../../../src/wire.ts'
 
@@ -29,26 +29,26 @@ const done: PrimaryAnswer = { type: 'result', result: { type: 'revoked' } }
 describe('responses to one message', () => {
   it('are unchanged when they fit', () => {
     const answers = [range([item('k', 1_000)]), done, changes(3, 'k', 10), BUSY]
-    expect(fitAnswers(answers, MESSAGE_BYTES_MAX)).toEqual(answers)
+    expect(fitResponses(answers, MESSAGE_BYTES_MAX)).toEqual(answers)
   })
 
   it('become busy when they do not fit after earlier and short responses', () => {
     const long = range([item('k', 1_048_576)])
     const answers = [long, done, long, long, long, done]
-    const fitting = fitAnswers(answers, MESSAGE_BYTES_MAX)
+    const fitting = fitResponses(answers, MESSAGE_BYTES_MAX)
     expect(fitting).toEqual([long, done, long, long, BUSY, done])
     expect(encodeAnswers(fitting).length).toBeLessThanOrEqual(MESSAGE_BYTES_MAX)
   })
 
   it('include a later one that fits after one that did not', () => {
     const [long, short] = [range([item('k', 1_048_576)]), range([item('k', 10_000)])]
-    const fitting = fitAnswers([long, long, long, long, short], MESSAGE_BYTES_MAX)
+    const fitting = fitResponses([long, long, long, long, short], MESSAGE_BYTES_MAX)
     expect(fitting).toEqual([long, long, long, BUSY, short])
   })
 
   it('are never all deferred: the first long one is kept', () => {
     const long = range([item('k', 1_048_576)])
-    expect(fitAnswers([done, long, long], 100)).toEqual([done, long, BUSY])
+    expect(fitResponses([done, long, long], 100)).toEqual([done, long, BUSY])
   })
 
   it.each([
@@ -59,7 +59,7 @@ describe('responses to one message', () => {
     ['deletions', changes(100, 'k', undefined)],
   ] satisfies [string, PrimaryAnswer][])('are never underestimated in size: %s', (_, one) => {
     const bytesMax = 3 * encodeAnswers([one]).length + 100
-    const fitting = fitAnswers([one, one, one, one, one], bytesMax)
+    const fitting = fitResponses([one, one, one, one, one], bytesMax)
     expect(encodeAnswers(fitting).length).toBeLessThanOrEqual(bytesMax)
     expect(fitting[0]).toBe(one)
     expect(fitting[4]).toEqual(BUSY)
@@ -73,7 +73,7 @@ describe('responses to one message', () => {
     }
     const answers = [long, long, long, ...Array.from({ length: 30 }, () => denied)]
     const bytesMax = encodeAnswers(answers).length - 1
-    const fitting = fitAnswers(answers, bytesMax)
+    const fitting = fitResponses(answers, bytesMax)
     expect(encodeAnswers(fitting).length).toBeLessThanOrEqual(bytesMax)
     expect(fitting.slice(3)).toEqual(answers.slice(3))
   })

@@ -1,6 +1,6 @@
 import type { NodeId } from '@mycelium/interface'
 import { expect, it } from 'vitest'
-import { ABLE_FRESH_MS } from '../../../src/constants.ts'
+import { SUPPORTED_FRESH_MS } from '../../../src/constants.ts'
 import { ExtensionsGate, type Support } from '../../../src/core/server/extensions-gate.ts'
 import { Kit, NODE } from '../state/state-kit.ts'
 
@@ -74,8 +74,8 @@ it('forgets a replica that has gone back to an older version', () => {
   gate.record(0)
   gate.record(0)
   support.set(REPLICA, 'older')
-  gate.record(ABLE_FRESH_MS)
+  gate.record(SUPPORTED_FRESH_MS)
   gate.lost()
   support.set(REPLICA, 'silent')
-  expect(gate.open(ABLE_FRESH_MS)).toEqual(refused('replica is unreachable'))
+  expect(gate.open(SUPPORTED_FRESH_MS)).toEqual(refused('replica is unreachable'))
 })

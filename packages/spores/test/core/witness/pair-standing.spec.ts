@@ -3,16 +3,16 @@ import type { NodeId } from '@mycelium/interface'
 import { expect, it } from 'vitest'
 import {
   type PairSide,
-  type SeatReport,
+  type VoterReport,
   standingOf,
 } from '../../../src/core/witness/pair-standing.ts'
 import { NO_PROBES } from '../../../src/core/witness/witness-probes.ts'
 import { SlowestCall } from '../../../src/core/witness/slowest-call.ts'
 import { pairWords } from '../../../src/core/witness/status-words.ts'
 
-type Said = Partial<SeatReport> | undefined
+type Said = Partial<VoterReport> | undefined
 
-const WELL: SeatReport = {
+const WELL: VoterReport = {
   third: '@third/nas/name',
   other: 'other',
   isSettled: true,

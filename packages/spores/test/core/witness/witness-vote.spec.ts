@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import {
   GIVE_BACK_MS,
-  LentVote,
+  WitnessVote,
   NO_ENTRY,
   type Observation,
 } from '../../../src/core/witness/witness-vote.ts'
@@ -26,8 +26,8 @@ const BACK: Observation = {
   unixMs: 0,
 }
 
-function holding(): LentVote {
-  const vote = new LentVote({ self: 'a', other: 'b', life: 'life' })
+function holding(): WitnessVote {
+  const vote = new WitnessVote({ self: 'a', other: 'b', life: 'life' })
   vote.learn(HELD)
   expect(vote.answer(APPEND, durable)).toMatchObject({ index: 10 })
   return vote
