@@ -28,7 +28,7 @@ import {
 } from '../src/core/membership/leader-membership.ts'
 import type { CommandResult, PrimaryAnswer } from '../src/core/protocol/model.ts'
 import { type AskedRequest, PrimaryServer } from '../src/core/server/primary-server.ts'
-import { LeaseLinks } from '../src/leases/lease-switch.ts'
+import { LeaseLinks } from '../src/leases/lease-links.ts'
 import type { OwnGroup } from '../src/group/rival-groups.ts'
 import { encodeCommand } from '../src/wire.ts'
 import { encodeFrame } from './frames.ts'

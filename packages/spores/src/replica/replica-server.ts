@@ -12,7 +12,7 @@ import type {
 import { type AskedRequest, PrimaryServer } from '../core/server/primary-server.ts'
 import type { ServerDeps } from '../core/server/server-ports.ts'
 import { NotKeeperError } from '../errors.ts'
-import { LeaseLinks } from '../leases/lease-switch.ts'
+import { LeaseLinks } from '../leases/lease-links.ts'
 import { encodeCommand } from '../wire.ts'
 import type { ReplicaDeps } from './replica-init.ts'
 

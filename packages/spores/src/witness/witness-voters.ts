@@ -39,7 +39,8 @@ const HAND_OVER_PATIENCE_MS = 3_000
 /** The longest that a stopping replica waits to release the vote. */
 const LEAVE_MS_MAX = 2_000
 
-export interface WitnessVotersDeps extends Omit<WitnessVoterDeps, 'taken' | 'accessed'>, NoteBoardDeps {
+export interface WitnessVotersDeps
+  extends Omit<WitnessVoterDeps, 'taken' | 'accessed'>, NoteBoardDeps {
   readonly member: () => Pick<
     RaftMember<unknown>,
     'id' | 'state' | 'status' | 'campaign' | 'transferLeadership'
@@ -122,7 +123,9 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
   /** Takes in whether probes find a machine down, and acts without waiting for a regular tick. */
   probed(node: NodeId, isDown: boolean): void {
     const { clock } = this.#deps
-    const voters = [...this.#voters.values()].filter(({ pairing }) => nodeOf(pairing.other) === node)
+    const voters = [...this.#voters.values()].filter(
+      ({ pairing }) => nodeOf(pairing.other) === node,
+    )
     for (const { absence } of voters) absence.probed(isDown, clock.now())
     if (!isDown || voters.length === 0) return
     this.#cancelTick()
@@ -145,7 +148,8 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
     const { voters } = this.#voting
     const offered = this.#offered(status)
     this.#keepVoters(offered.length === 0 ? voters : new Map([...offered, ...voters]))
-    for (const voter of this.#voters.values()) voter.tick(status, this.#board.reportOf(voter.pairing))
+    for (const voter of this.#voters.values())
+      voter.tick(status, this.#board.reportOf(voter.pairing))
     if (status.leader === id && status.transferee === undefined) this.#handOverIfStuck()
     this.#post()
     for (const recheck of this.#waiting) recheck()
@@ -184,7 +188,8 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
       voter.end()
       this.#voters.delete(third)
     }
-    for (const [third, other] of wanted) if (!this.#voters.has(third)) this.#addVoter({ third, other })
+    for (const [third, other] of wanted)
+      if (!this.#voters.has(third)) this.#addVoter({ third, other })
   }
 
   #addVoter(of: { readonly third: RaftId; readonly other: RaftId }): WitnessVoter {
@@ -314,7 +319,9 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
     const sideOf = (id: RaftId): PairSide => ({
       node: nodeOf(id),
       report:
-        id === self ? this.#voters.get(third)?.report() : this.#board.reportOf({ third, other: id }),
+        id === self
+          ? this.#voters.get(third)?.report()
+          : this.#board.reportOf({ third, other: id }),
     })
     const { place: id } = addressOf(third)
     const place = this.#deps.places().find((named) => named.id === id) ?? { id }

@@ -5,7 +5,7 @@ import {
   LEASE_RELIABLE_BEAT_MS,
   LEASE_WELCOME_MS,
 } from '../../src/leases/leader-link.ts'
-import { LEASE_SILENT_MS } from '../../src/leases/lease-switch.ts'
+import { LEASE_SILENT_MS } from '../../src/leases/lease-links.ts'
 import { LeaseLoop } from '../../src/leases/lease-loopback.ts'
 import { encodeLeaseMessage } from '../../src/leases/lease-wire.ts'
 import { A, B, Member, reply, Scene, SELF } from './link-scene.ts'

@@ -7,7 +7,7 @@ import { expect } from 'vitest'
 import { LeaderLink } from '../../src/leases/leader-link.ts'
 import type { LeaderSource, LeaseTransport } from '../../src/client/ports.ts'
 import type { LeaseLoop } from '../../src/leases/lease-loopback.ts'
-import { LeaseLinks } from '../../src/leases/lease-switch.ts'
+import { LeaseLinks } from '../../src/leases/lease-links.ts'
 
 export const [SELF, A, B] = ['self', 'a', 'b'] as NodeId[] as [NodeId, NodeId, NodeId]
 
