@@ -84,9 +84,8 @@ export const directoryLayers = {
   // spores
   'packages/spores/src': [
     ['constants', 'errors', 'quoted', 'transports'],
-    // The wire format lies between the directories of core/: see the next entry.
-    ['core/'],
-    ['wire'],
+    // wire.ts belongs to the core: it uses core/protocol/, and core/state/ uses it.
+    ['(?:core/.*|wire)'],
     ['client/', 'group/', 'records/'],
     ['calls/', 'leases/', 'witness/'],
     ['replica/'],

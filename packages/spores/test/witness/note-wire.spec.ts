@@ -4,7 +4,7 @@ import { isSameNews, type Note } from '../../src/witness/note-wire.ts'
 
 const NEWEST = { number: 1, at: 1, bytes: Uint8Array.of(1) }
 const PROBES = { asked: 1, answered: 1, written: 1, isShared: true }
-const SEAT: VoterReport = {
+const REPORT: VoterReport = {
   third: '@third/nas/one',
   other: 'b/1',
   isSettled: true,
@@ -16,7 +16,7 @@ const SEAT: VoterReport = {
   slowestMs: 1,
   probes: PROBES,
 }
-const NOTE: Note = { from: 'a/1', isLeaving: false, places: ['nas'], reports: [SEAT] }
+const NOTE: Note = { from: 'a/1', isLeaving: false, places: ['nas'], reports: [REPORT] }
 
 /** Other values for every field, so that a new field cannot be forgotten. */
 type Changes<Value> = { readonly [Field in keyof Required<Value>]: readonly Value[Field][] }
@@ -29,7 +29,7 @@ function variantsOf<Value>(value: Value, changes: Partial<Changes<Value>>): Valu
 
 it('every change of a note is news, except the duration of a trouble', () => {
   const probes = { asked: [2], answered: [2], written: [2], isShared: [false] }
-  const reports = variantsOf(SEAT, {
+  const reports = variantsOf(REPORT, {
     third: ['@third/nas/two'],
     other: ['c/1'],
     isSettled: [false],
@@ -45,10 +45,10 @@ it('every change of a note is news, except the duration of a trouble', () => {
     from: ['a/2'],
     isLeaving: [true],
     places: [[], ['other']],
-    reports: [[], ...reports.map((seat) => [seat])],
+    reports: [[], ...reports.map((report) => [report])],
   } satisfies Changes<Note>)
   expect(notes.filter((note) => isSameNews(note, NOTE) || isSameNews(NOTE, note))).toEqual([])
-  expect(isSameNews(structuredClone(NOTE), { ...NOTE, reports: [{ ...SEAT, troubleMs: 9 }] })).toBe(
-    true,
-  )
+  expect(
+    isSameNews(structuredClone(NOTE), { ...NOTE, reports: [{ ...REPORT, troubleMs: 9 }] }),
+  ).toBe(true)
 })
