@@ -111,7 +111,7 @@ export class Cluster {
   }
 
   /**
-   * Mirrors `restoreGroup` in `src/group/founding.ts`: one machine continues from the given state as the
+   * Mirrors `restoreGroup` in `founding.ts`: one machine continues from the given state as the
    * only member of a new group.
    */
   restore(machine: ReplicaMachine, data: Uint8Array): void {

@@ -1,5 +1,5 @@
 /**
- * A machine that can be a replica. It does with callbacks what `src/primary/local-replica.ts` does with
+ * A machine that can be a replica. It does with callbacks what `LocalReplica` does with
  * promises: it opens the newest group on its disk, leaves one that has to give way, and offers
  * itself to the leader.
  */

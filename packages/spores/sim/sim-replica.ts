@@ -1,5 +1,5 @@
 /**
- * A replica wired from the same parts as `src/replica/replica.ts`. Only scheduling, disk and network are
+ * A replica wired from the same parts as `Replica`. Only scheduling, disk and network are
  * simulated.
  */
 import type { NodeId } from '@mycelium/interface'

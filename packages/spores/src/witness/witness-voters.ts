@@ -66,7 +66,7 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
   readonly #waiting = new Set<() => void>()
   #search: Search | undefined
   /** The witness voters of the latest membership, each with the other machine. */
-  #voting: { membership: RaftStatus['membership']; voters: ReadonlyMap<RaftId, RaftId> } | undefined
+  #voting: { membership: RaftStatus['membership']; pairs: ReadonlyMap<RaftId, RaftId> } | undefined
   #cancelTick = (): void => {}
 
   constructor(deps: WitnessVotersDeps, init: { readonly electionMs: number }) {
@@ -135,7 +135,7 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
 
   // ---- timers
 
-  /** Advances all voters. It is called ten times a second. */
+  /** Advances all witness voters. It is called ten times a second. */
   tick(): void {
     if (this.#ended.signal.aborted) return
     const status = this.#deps.member().status()
@@ -143,11 +143,11 @@ export class WitnessVoters implements ThirdVoter, WitnessPort {
     if (membership !== this.#voting?.membership) {
       const all = [...membership.voters, ...membership.votersOutgoing, ...membership.learners]
       this.#board.address(machinesOf([...new Set(all)]).filter((one) => one !== id))
-      this.#voting = { membership, voters: witnessPartners(membership, id) }
+      this.#voting = { membership, pairs: witnessPartners(membership, id) }
     }
-    const { voters } = this.#voting
+    const { pairs } = this.#voting
     const offered = this.#offered(status)
-    this.#keepVoters(offered.length === 0 ? voters : new Map([...offered, ...voters]))
+    this.#keepVoters(offered.length === 0 ? pairs : new Map([...offered, ...pairs]))
     for (const voter of this.#voters.values())
       voter.tick(status, this.#board.reportOf(voter.pairing))
     if (status.leader === id && status.transferee === undefined) this.#handOverIfStuck()

@@ -188,6 +188,10 @@ export class LeaderLeases {
     return this.#table.nextDeadline() ?? Infinity
   }
 
+  get clients(): readonly NodeId[] {
+    return [...this.#clients.keys()]
+  }
+
   /** The number of requests and watches that have not had their final reply. */
   get openCount(): number {
     return this.#keys.size
