@@ -9,7 +9,7 @@ import { eventTypeOf, outcomesAfter, withRejected } from '../../core/updates/out
 import { windowOf } from '../../core/updates/schedule.ts'
 import type { Context } from '../context.ts'
 import { withEngine } from '../guest/engine-access.ts'
-import type { ProjectRecord, JournalEntry } from '../store.ts'
+import type { JournalEntry, ProjectRecord } from '../store.ts'
 import { type ImagesCheck, storedSystem } from '../schemas/updates.ts'
 import { changeUpdates } from '../update-store.ts'
 

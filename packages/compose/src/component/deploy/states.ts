@@ -10,6 +10,9 @@
  *
  * A command goes through these states in a straight line. If it is interrupted, its entry stays,
  * and any full node goes on from there (`resume.ts`). `failure.ts` handles the errors of both.
+ *
+ * While it prepares, a deploy stores an undo point (`undo-point.ts`) and an order (`apply.ts`).
+ * `call.isGuarded` marks a change that is one step of an unattended update (`guarded-update.ts`).
  */
 
 export type State =

@@ -32,8 +32,8 @@ export async function readFingerprint(
 }
 
 /**
- * Takes the snapshot to which `rollback` returns, and stores the undo point. A failed
- * snapshot is reported, and does not stop the change, which may be the repair.
+ * Takes the snapshot to which `rollback` returns, and stores the undo point. A failed snapshot is
+ * reported, and does not stop the change, which may be the repair.
  */
 export async function saveUndoPoint(
   context: Context,
