@@ -5,7 +5,7 @@ import type { VmDefinition } from '../definition.ts'
 import { drainedLast, standbysWanted } from '../placement/drained-hosts.ts'
 import { vmMigrate } from '../handlers/lifecycle.ts'
 import { CHECK_MS } from '../health/vm-health.ts'
-import { setHosts } from '../placement/set-hosts.ts'
+import { setHosts } from '../moves/set-hosts.ts'
 import { guestIdOf, RESTART, volumeIdOf } from './duties.ts'
 import type { DrainDeps, VmSurvey } from './survey.ts'
 

@@ -5,7 +5,7 @@ import { messageOf } from '@mycelium/interface/errors'
 import { planRenewal, type RenewalStep } from '../../core/plan-renewal.ts'
 import { REFUSAL_CHARS_MAX, type VmDefinition } from '../definition.ts'
 import { vmMigrate } from '../handlers/lifecycle.ts'
-import { setHosts } from '../placement/set-hosts.ts'
+import { setHosts } from '../moves/set-hosts.ts'
 import { findLateHost, type RenewalDeps, surveyVm } from './survey.ts'
 
 /** The time for a move. Without it, a target that falls out of sync is awaited for minutes. */

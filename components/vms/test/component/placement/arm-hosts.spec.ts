@@ -13,7 +13,7 @@ import {
 } from '../../../src/component/definition.ts'
 import { planPlatform } from '../../../src/component/placement/fit-hosts.ts'
 import { hostWarnings } from '../../../src/component/placement/host-warnings.ts'
-import { planBoot } from '../../../src/component/placement/plan-boot.ts'
+import { planBoot } from '../../../src/component/handlers/plan-boot.ts'
 import { Placement, type PlacementDeps } from '../../../src/component/placement/placement.ts'
 import type { VmManager } from '../../../src/component/vm-manager.ts'
 import { someVm } from '../../some-vm.ts'

@@ -12,7 +12,7 @@ import {
   type VmDefinition,
   withVersion,
 } from '../../../src/component/definition.ts'
-import { planBoot } from '../../../src/component/placement/plan-boot.ts'
+import { planBoot } from '../../../src/component/handlers/plan-boot.ts'
 import { detailsOf, readerDetails } from '../../../src/component/offer/abilities.ts'
 import type { VmManager } from '../../../src/component/vm-manager.ts'
 import { planLanMac, withNewDevices } from '../../../src/component/placement/new-formats.ts'

@@ -13,7 +13,7 @@ import {
 } from '../../../src/component/definition.ts'
 import { vmPlan } from '../../../src/component/handlers/create.ts'
 import { vmMigrate } from '../../../src/component/handlers/lifecycle.ts'
-import { planBoot } from '../../../src/component/placement/plan-boot.ts'
+import { planBoot } from '../../../src/component/handlers/plan-boot.ts'
 import { Placement, type PlacementDeps } from '../../../src/component/placement/placement.ts'
 import { templateOf } from '../../../src/component/template.ts'
 import type { VmManager } from '../../../src/component/vm-manager.ts'

@@ -1,6 +1,6 @@
 import type { GuestHardware, GuestPlatform } from '@mycelium/endophyte'
 import { versionOf, type VmDefinition } from '../definition.ts'
-import { planPlatform, type PlatformPlan, sharedPlatform } from './fit-hosts.ts'
+import { planPlatform, type PlatformPlan, sharedPlatform } from '../placement/fit-hosts.ts'
 import type { VmManager } from '../vm-manager.ts'
 import { isUsable } from '../volume/describe-disk.ts'
 

@@ -14,7 +14,7 @@ import type { Placement } from '../placement/placement.ts'
 import type { LocalHosts } from '../supervisor/local-hosts.ts'
 import { memoryDetails } from '../offer/memory-needs.ts'
 import { shieldFromOomKiller } from '../../oom-score.ts'
-import { CLAIMS, REVIEWS } from './peer-rpc.ts'
+import { CLAIMS, REVIEWS } from './memory-rpc.ts'
 
 const MEBIBYTE = 2 ** 20
 /** How often the machine's free memory is read while it has guests. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { planBoot } from '../../../src/component/placement/plan-boot.ts'
+import { planBoot } from '../../../src/component/handlers/plan-boot.ts'
 import type { VmManager } from '../../../src/component/vm-manager.ts'
 import { someVm } from '../../some-vm.ts'
 
