@@ -184,6 +184,12 @@ export default {
       { path: folders(['vms']), dependencyTypesNot: ['type-only'] },
     ),
     rule(
+      'daemon-apart-from-host-process',
+      'The daemon knows the host process of a VM only by src/host-protocol/.',
+      { path: '^components/vms/src/component/(?!cli/host-role[.]ts$)' },
+      { path: '^components/vms/src/host-process/' },
+    ),
+    rule(
       'only-node-hosts',
       'Only the node runs components. Their tests use @mycelium/component/testing.',
       // The node opens the audit log with this file, and the log of refusals belongs to it.

@@ -164,5 +164,41 @@ export const directoryLayers = {
   ],
 
   // vms
-  // (vms entries)
+  'components/vms/src': [
+    ['constants'],
+    ['core/'],
+    ['schemas/', 'oom-score', 'remedies', 'replaced-files'],
+    ['host-protocol/'],
+    ['host-process/'],
+    ['component/'],
+    ['cli', 'core', 'index', 'testing'],
+  ],
+  'components/vms/src/core': [
+    ['findings', 'cloud-seed', 'plan-renewal', 'probe-schedule', 'reserved-names'],
+    ['costs/', 'disks/', 'health/', 'memory/', 'screen/', 'supervisor/'],
+    ['describe/', 'placement/', 'quota'],
+    ['load/'],
+    ['moves/'],
+  ],
+  'components/vms/src/component': [
+    // The declarations and the records. The table of all commands includes those of `images/`.
+    ['commands', 'images/commands', 'findings', 'folders', 'history', 'settings', 'words'],
+    ['definition', 'dev', 'manifest-changes', 'namespaced', 'secret', 'store', 'template'],
+    // The parts of the manager.
+    ['(?!images/commands)images/', 'leases/', 'load/'],
+    ['costs/', 'offer/'],
+    ['context'],
+    ['disks/', 'placement/'],
+    ['own-loader/', 'volume/'],
+    ['supervisor/'],
+    ['health/'],
+    ['reconciler', 'vm-manager', 'gateway-of-node', 'vms-of-node'],
+    // The work that uses the manager.
+    ['describe/'],
+    ['handlers/'],
+    ['conversion/', 'moves/', 'older-copies/', 'screen/', 'snapshots/', 'shutdown'],
+    ['drain/', 'upgrade/'],
+    ['cli/', 'peer-rpc', 'running', 'service'],
+    ['component'],
+  ],
 }

@@ -14,9 +14,8 @@ export { whyReserved } from './core/reserved-names.ts'
 export { offeredDelay } from './component/offer/delay-reports.ts'
 export { takesConnections } from './component/handlers/reach-vm.ts'
 export { SCREEN_COMMANDS } from './component/screen/commands.ts'
-export type { DiskContent } from './component/snapshots/create-from.ts'
 export { type VmTemplate, vmTemplate } from './component/template.ts'
-export type { VmDisks, VmsOfNode, VmSystems } from './component/vms-of-node.ts'
+export type { DiskContent, VmDisks, VmsOfNode, VmSystems } from './component/vms-of-node.ts'
 export { VMS_SERVICE } from './component/service.ts'
 
 // Earlier releases exported these names of other packages.

@@ -1,10 +1,9 @@
 import { readFile } from 'node:fs/promises'
 import { mapsReplacedFile } from './core/health/replaced-files.ts'
-import type { LocalHost } from './component/supervisor/local-host.ts'
 
 /** Returns whether a host process or its QEMU runs a file that has been replaced on the disk. */
 export async function runsReplacedFiles(
-  host: Pick<LocalHost, 'pid' | 'qemuPid'>,
+  host: Readonly<Record<'pid' | 'qemuPid', number | undefined>>,
 ): Promise<boolean> {
   for (const pid of [host.pid, host.qemuPid]) {
     if (pid === undefined) continue

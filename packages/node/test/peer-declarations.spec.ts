@@ -67,7 +67,7 @@ it('handles no request or message by hand in a component or the node', () => {
   const handlers = matchesOf(/\.handle\(|ransport\.addEventListener\(\s*'message'/g)
   const files = handlers
     .map(({ file }) => file)
-    .filter((file) => /^(?:node|management|membership)\/|\/component\//.test(file))
+    .filter((file) => /^(?:node|management|membership)\/|\/(?:component|host-process)\//.test(file))
   // Its message has no content, and only makes the node repeat a declared request.
   expect(files).toEqual(['consensus/src/component/peer-rpc.ts'])
 })

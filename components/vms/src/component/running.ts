@@ -11,7 +11,7 @@ import { createConversions } from './conversion/running.ts'
 import type { CommandInput, VM_COMMANDS } from './commands.ts'
 import { costMetrics, vmMetrics } from '../core/describe/vm-figures.ts'
 import type { COST_COMMANDS } from './costs/commands.ts'
-import { vmCosts } from './handlers/show.ts'
+import { vmConsole, vmCosts, vmList, vmShow } from './handlers/show.ts'
 import { CostRecorder } from './costs/recorder.ts'
 import { drainHooksOf } from './drain/running.ts'
 import type { GatewayOfNode } from './gateway-of-node.ts'
@@ -33,21 +33,13 @@ import { shutdownHookOf } from './shutdown.ts'
 import { createSnapshots } from './snapshots/running.ts'
 import { surveyVms } from './describe/verdict.ts'
 import type { VmsShape } from './settings.ts'
-import {
-  vmConsole,
-  vmDelete,
-  vmFailover,
-  vmList,
-  vmProtect,
-  vmShow,
-  vmStart,
-  vmStop,
-} from './handlers/lifecycle.ts'
+import { vmDelete, vmStart, vmStop } from './handlers/lifecycle.ts'
+import { vmFailover } from './handlers/migrate.ts'
+import { vmProtect, vmRules } from './handlers/protect.ts'
 import type { VmsOfNode } from './vms-of-node.ts'
-import { vmRules } from './handlers/rules.ts'
 import { vmVerify } from './handlers/verify.ts'
 import type { VmLockDeps } from './leases/vm-lock.ts'
-import type { VmManagerDeps, VmManagerInit } from './context.ts'
+import type { VmManagerDeps } from './context.ts'
 import { VmManager } from './vm-manager.ts'
 
 type RunningVms = Providing<
@@ -57,12 +49,15 @@ type RunningVms = Providing<
 
 /** Creates the `vms` component: the VM manager, the private ports and the command handlers. */
 export function createVms(context: VmManagerDeps, config: ConfigOf<VmsShape>): RunningVms {
-  const init: VmManagerInit = { ...config, resume: (vm) => resume(converter, vm) }
   const costs: CostRecorder = new CostRecorder(context, {
     vms: () => (vms.areKnown ? vms.definitions.all : undefined),
     hosts: () => context.hosting.hosts,
   })
-  const vms: VmManager = new VmManager({ ...context, followVolume: costs.followVolume }, init)
+  const vms: VmManager = new VmManager(context, {
+    ...config,
+    followVolume: costs.followVolume,
+    resume: (vm) => resume(converter, vm),
+  })
   vms.loops.add(costs)
   const converter = createConversions(context, vms)
   const snapshots = createSnapshots(context, vms, config.vmScrubDays)

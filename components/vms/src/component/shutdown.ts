@@ -12,9 +12,8 @@ import {
 import { isTestCopy } from '@mycelium/component/core'
 import type { AbortOptions, Clock, MonotonicMs } from '@mycelium/interface'
 import type { VmDefinition } from './definition.ts'
-import { standbysIn } from './describe/describe-vm.ts'
 import { stoppedOn, writeOff } from './handlers/lifecycle.ts'
-import { stateOf, type VmView } from './leases/vm-view.ts'
+import { standbysIn, stateOf, type VmView } from './leases/vm-view.ts'
 import type { VmManager } from './vm-manager.ts'
 
 type Progress = Partial<ShutdownProgress>
@@ -103,7 +102,7 @@ function pressButtons(
     if (host.state.role !== 'active' || shutdownSeconds === undefined || survive) return {}
     const since = pressedAt.get(host) ?? now
     pressedAt.set(host, since)
-    hosts.unwant(name, 'guest')
+    hosts.end(name, 'guest')
     return now < since + shutdownSeconds * 1_000 ? { waits: [`${name} to shut down`] } : {}
   })
 }
@@ -111,7 +110,7 @@ function pressButtons(
 /** Ends the host processes that are left. To their guests this is a power cut. */
 function endHosts(vms: VmManager, { hasMajority }: ShutdownStep): Progress[] {
   return vms.hostStates.map(([name, { role }]) => {
-    vms.hosts.unwant(name, 'host')
+    vms.hosts.end(name, 'host')
     const isStopped = vms.areKnown && vms.definitions.get(name)?.isStopped === true
     const isCut = hasMajority && role === 'active' && !isStopped && !isTestCopy(name)
     return {

@@ -330,6 +330,14 @@ export class VmStore implements AsyncDisposable {
   }
 }
 
+/** Reads a VM's current definition. Rejects with `ERR_NODE_USAGE` if there is no such VM. */
+export async function definitionOf(
+  { definitions }: { readonly definitions: Pick<VmStore, 'find'> },
+  name: string,
+): Promise<VmDefinition> {
+  return (await definitions.find(name)) ?? refuseUnknown(name)
+}
+
 function deletionsOf(keys: readonly string[]) {
   return keys.map((key) => ({ type: 'delete', range: { key } }) as const)
 }

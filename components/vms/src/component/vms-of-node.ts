@@ -1,10 +1,16 @@
 import type { Duplex } from 'node:stream'
 import type { BootImage } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
-import type { Snapshots } from '@mycelium/storage/component'
+import type { FillDisk, Resumption, Snapshots } from '@mycelium/storage/component'
 import type { ImageRef } from './images/image-manager.ts'
-import type { DiskContent } from './snapshots/create-from.ts'
 import type { VmTemplate } from './template.ts'
+
+/** The content of a new VM's disk. */
+export interface DiskContent {
+  readonly sizeBytes: number
+  readonly fill: FillDisk
+  readonly resumption?: Resumption | undefined
+}
 
 /** The snapshots of VMs, and what clones and backups need besides. It works on full nodes. */
 export interface VmDisks extends Snapshots {

@@ -20,3 +20,16 @@ export const guestHardware = z.object({
 
 /** A guest's number of CPUs. */
 export const guestCpus = z.int().min(1).max(255)
+
+/**
+ * Whether each host boots the guest with its own CPU (ADR 123). The CPU in the definition then
+ * matters only to older releases.
+ */
+export function hasOwnCpu(guest: {
+  readonly accelerator: string
+  readonly hardware?: GuestHardware | undefined
+  readonly survive?: string | undefined
+}): boolean {
+  const { accelerator, hardware, survive = 'memory' } = guest
+  return accelerator === 'kvm' && hardware !== undefined && survive !== 'memory'
+}

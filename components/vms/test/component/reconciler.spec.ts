@@ -1,38 +1,26 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { createVirtualClock } from '@mycelium/simulator'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it } from 'vitest'
 import type { VmDefinition } from '../../src/component/definition.ts'
 import { VmReconciler } from '../../src/component/reconciler.ts'
 import { someVm } from '../some-vm.ts'
 
 function createReconciler(all: readonly VmDefinition[], bootOrder: readonly string[] = []) {
-  const dataFolder = mkdtempSync(join(tmpdir(), 'reconciler-'))
-  onTestFinished(() => rmSync(dataFolder, { recursive: true, maxRetries: 3 }))
   const [wanted, idle] = [new Set<string>(), { reconcile: () => {} }]
-  const deps = {
-    ...{ clock: createVirtualClock(), logger: { log: () => {} }, paths: { dataFolder } },
-    ...{ hosting: {}, links: { standings: [] }, directory: { node: () => undefined } },
-    membership: { node: 'a', status: () => ({}) },
-    fabric: { peers: [] },
-  }
+  const deps = { hosting: { advertise: () => {} }, membership: { node: 'a' } }
   const parts = {
     bootOrder,
     definitions: { isWhole: true, all },
-    keepAlive: { setPartners: () => {} },
-    hosts: {
-      ...{ vms: [], get: () => undefined, isHosting: (name: string) => wanted.has(name) },
-      want: ({ name }: VmDefinition) => wanted.add(name),
+    supervisor: {
+      ...idle,
+      hosts: {
+        byVm: new Map(),
+        get: () => undefined,
+        isHosting: (name: string) => wanted.has(name),
+      },
+      ensureHosts: (vms: VmDefinition[]) => vms.forEach(({ name }) => wanted.add(name)),
     },
-    ...{
-      grants: idle,
-      repair: idle,
-      own: idle,
-      userData: idle,
-      health: { ...idle, isDiskOpen: () => false },
-    },
-    ...{ idleDisks: { isOpen: () => false }, nodes: { voters: [], authorities: [] } },
+    health: { ...idle, isDiskOpen: () => false },
+    idleDisks: { isOpen: () => false },
+    ...{ repair: idle, gateway: idle, userData: idle, sweeper: idle, nodes: {} },
   }
   return { wanted, reconciler: new VmReconciler(deps as never, parts as never) }
 }

@@ -29,7 +29,7 @@ function running(more: Partial<VmDefinition> = {}) {
     hostStates: [['db', host.state]],
     hosts: {
       byVm: new Map([['db', host]]),
-      unwant: (_: string, what: string) => state.told.push(what),
+      end: (_: string, what: string) => state.told.push(what),
     },
     leases: { view: async () => ({ ...state, view: { epoch: 5n } }), writeOff: async () => {} },
     definitions: {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { remedyOfVms, VMS_WORDS } from '../../src/component/words.ts'
+import { VMS_WORDS } from '../../src/component/words.ts'
+import { remedyOfVms } from '../../src/remedies.ts'
 
 const errorOf = (code: string, path?: string) => Object.assign(new Error(code), { code, path })
 

@@ -1,6 +1,6 @@
-/** Changes what survives a host failure: the I/O shell around `core/conversion.ts`. */
+/** Changes what survives a host failure: the I/O shell around `core/disks/conversion.ts`. */
 import { randomBytes } from 'node:crypto'
-import { codeOf, ConflictError, NotReadyError, UsageError, withRemedy } from '@mycelium/component'
+import { ConflictError, NotReadyError, UsageError, withRemedy } from '@mycelium/component'
 import type { AbortOptions, Logger } from '@mycelium/interface'
 import { within } from '@mycelium/interface/system'
 import {
@@ -17,10 +17,11 @@ import { withColdCeiling } from '../../core/memory/vm-memory.ts'
 import type { CommandInput, CommandResult } from '../commands.ts'
 import { versionOf, type VmDefinition } from '../definition.ts'
 import { checkHosts, prepareGrowth, vmChange } from '../handlers/change.ts'
-import { checkBootable, definitionOf, startAgain, stoppedOn } from '../handlers/lifecycle.ts'
+import { checkBootable, startAgain, stoppedOn } from '../handlers/lifecycle.ts'
+import { definitionOf } from '../store.ts'
 import { planBoot } from '../handlers/plan-boot.ts'
-import { resumeExtraHost } from '../placement/extra-host.ts'
-import { type VmLockDeps, withVmLock } from '../leases/vm-lock.ts'
+import { giveUpExtraHost } from '../placement/extra-host.ts'
+import { ifVmUnlocked, type VmLockDeps, withVmLock } from '../leases/vm-lock.ts'
 import { checkMaxDelay, checkSurvival } from '../volume/plan-survival.ts'
 import { needsScratchHost } from '../volume/scratch-host.ts'
 import { perform, type StepDeps } from './steps.ts'
@@ -85,13 +86,13 @@ export async function vmConvertAndChange(
  */
 export async function resume(deps: ConverterDeps, vm: VmDefinition): Promise<void> {
   const { vms, stopped } = deps
-  if (vm.extraHost) return await resumeExtraHost(deps, vms.definitions, vm.name)
-  if (!isUnsettled(vm)) return await startAgain(vms, vm.name, { signal: stopped })
-  await withVmLock(deps, vm.name, { wait: false }, (held) =>
-    within(RESUME_MS_MAX, held, (signal) => drive(deps, vm.name, { id: newId() }, signal)),
-  ).catch((error: unknown) => {
-    if (codeOf(error) !== 'ERR_LEASE_HELD') throw error
-  })
+  const { name, extraHost } = vm
+  if (!extraHost && !isUnsettled(vm)) return await startAgain(vms, name, { signal: stopped })
+  await ifVmUnlocked(deps, name, (held) =>
+    extraHost
+      ? giveUpExtraHost(vms.definitions, name, { signal: held })
+      : within(RESUME_MS_MAX, held, (signal) => drive(deps, name, { id: newId() }, signal)),
+  )
 }
 
 /** Checks the change and readies the hosts. The VM still runs, so a refusal costs no downtime. */
@@ -127,7 +128,10 @@ async function prepare(
   // until the next boot, and be removed with its copy of the disk.
   const { accelerator, hardware } = { ...vm, ...(await planBoot(vms, converted)) }
   const platform = { accelerator, ...(hardware && { hardware }) }
-  const { hasColdCeiling } = withColdCeiling({ ...converted, ...platform }, vms.mayHaveCeilings)
+  const { hasColdCeiling } = withColdCeiling(
+    { ...converted, ...platform },
+    vms.formats.mayHaveColdCeilings,
+  )
   const machine = { ...size, ...platform, hasColdCeiling }
   await checkHosts(vms, vm, { ...converted, ...machine })
   // Only the guest moves its volumes, and the system of an earlier release cannot.

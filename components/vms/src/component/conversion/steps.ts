@@ -1,4 +1,4 @@
-/** Carries out the effects of a conversion's steps, which `core/conversion.ts` defines. */
+/** Carries out the effects of a conversion's steps, which `core/disks/conversion.ts` defines. */
 import { ConflictError, NotReadyError } from '@mycelium/component'
 import type { NodeId } from '@mycelium/interface'
 import type { Step } from '../../core/disks/conversion.ts'
@@ -67,7 +67,7 @@ async function reachScratchHost(
   signal: AbortSignal,
 ): Promise<void> {
   if (!needsScratchHost(vm)) return
-  await checkScratchHost(vms, vm)
+  await checkScratchHost(vms.placement, vm)
   const job = { type: 'fetch-image', image: vm.image } as const
   await askHost(vm.hosts[0]!, job, signal).catch((cause: unknown) => {
     signal.throwIfAborted()

@@ -1,7 +1,7 @@
 import { NotReadyError } from '@mycelium/component'
 import { type ConverterDeps, fetchOnReachedHosts } from './converter.ts'
 import { vmChange } from '../handlers/change.ts'
-import { definitionOf } from '../handlers/lifecycle.ts'
+import { definitionOf } from '../store.ts'
 import type { VmSystems } from '../vms-of-node.ts'
 import { COMPOSE } from '../images/image-manager.ts'
 import { updateAdvice } from '../images/system-age.ts'

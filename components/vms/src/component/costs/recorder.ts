@@ -202,10 +202,9 @@ export class CostRecorder implements AsyncDisposable {
   }
 
   #keptOf(id: string): Kept {
-    const kept = this.#kept.getOrInsertComputed(id, () => ({
+    return this.#kept.getOrInsertComputed(id, () => ({
       history: new CostHistory(),
       fetchedIn: new Map(),
     }))
-    return kept
   }
 }

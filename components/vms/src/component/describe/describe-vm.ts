@@ -1,5 +1,5 @@
 /** Builds the status of a VM that commands return. */
-import { describePlatform, holdersIn } from '@mycelium/endophyte'
+import { describePlatform } from '@mycelium/endophyte'
 import type { NodeId } from '@mycelium/interface'
 import { advise, type Advised, joinClauses } from '@mycelium/interface/errors'
 import { hostOf } from '@mycelium/lan/core'
@@ -10,17 +10,18 @@ import { type HostCandidate, whyNotNew } from '../../core/placement/plan-vm-host
 import { type GuestSize, isElastic, isGuessed, memoryFor } from '../../core/memory/vm-memory.ts'
 import { UNPROTECTED } from '../../core/describe/service-state.ts'
 import { isAppliance, type VmDefinition, volumeNameOf } from '../definition.ts'
-import { hasOwnCpu, type KnownHost } from '../placement/fit-hosts.ts'
+import type { KnownHost } from '../placement/fit-hosts.ts'
+import { hasOwnCpu } from '../../schemas/hardware.ts'
 import { describeCopies, describeFiles, describeLoss, lacksFiles } from '../disks/describe-files.ts'
-import { distanceOf, linkOf } from '../placement/host-link.ts'
+import { siteDelayField, linkField } from '../placement/host-link.ts'
 import { emulationCostOf, hostWarnings } from '../placement/host-warnings.ts'
-import { stateOf, type VmState, type VmView } from '../leases/vm-view.ts'
+import { standbysIn, stateOf, type VmState, type VmView } from '../leases/vm-view.ts'
 import type { VmManager } from '../vm-manager.ts'
 import {
-  standbysWithDisk,
   diskMessage,
   type DiskView,
   isVolumeOutOfReach,
+  standbysWithDisk,
 } from '../volume/describe-disk.ts'
 
 /** With fewer voters, one failure may leave no majority to grant the lease to a standby. */
@@ -77,7 +78,7 @@ export function describeVm(
     cpus,
     unable: unableOf(definition, candidates),
     ...costsOf(definition, candidates),
-    ...distanceOf(definition, candidates, active),
+    ...siteDelayField(definition, candidates, active),
     ...delayOf(definition, state === 'running' ? active : undefined, candidates),
     ...(pacing && { pacing }),
     ...(survive && { survive }),
@@ -145,7 +146,7 @@ function costsOf(
   candidates: readonly KnownHost[],
 ): Pick<CommandResult<'vm.create'>['vm'], 'warnings' | 'emulationCost' | 'link'> {
   const hosts = candidates.filter(({ node }) => vm.hosts.includes(node))
-  return { ...hostWarnings(vm, candidates), ...emulationCostOf(vm, hosts), ...linkOf(vm, hosts) }
+  return { ...hostWarnings(vm, candidates), ...emulationCostOf(vm, hosts), ...linkField(vm, hosts) }
 }
 
 function delayOf(
@@ -206,12 +207,6 @@ export function withPowerCut(
 /** Returns true if leases can still be granted after any one node fails. */
 function toleratesFailure({ pair, voterCount }: Pick<VmManager, 'pair' | 'voterCount'>): boolean {
   return pair ? pair.mayDie.length === 2 : voterCount === 0 || voterCount >= VOTERS_MIN
-}
-
-/** Returns the standbys that are in sync. */
-export function standbysIn({ record, active }: VmView): readonly NodeId[] {
-  // A host that has just taken over is still listed in the record.
-  return record ? holdersIn(record).filter((node) => node !== active) : []
 }
 
 /**

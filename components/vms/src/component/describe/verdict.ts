@@ -3,7 +3,7 @@ import type { AbortOptions } from '@mycelium/interface'
 import { toDo } from '@mycelium/interface/errors'
 import { delayTroubleOf } from '../../core/health/delay-texts.ts'
 import { serviceMessageOf, serviceStateOf } from '../../core/describe/service-state.ts'
-import { describeNow } from '../handlers/lifecycle.ts'
+import { describeNow } from './describe-now.ts'
 import type { VmManager } from '../vm-manager.ts'
 
 /** Reports the VMs for the verdict. A guest that belongs to something else is reported by that. */

@@ -14,10 +14,14 @@ import {
   wantedDiskNamesOf,
 } from './disk-folders.ts'
 import { diskFolderOf } from '../folders.ts'
-import type { LocalHosts } from '../supervisor/local-hosts.ts'
 import type { VmManagerDeps } from '../context.ts'
 
 const SWEEP_MS = 600_000
+
+interface HostProcesses {
+  readonly byVm: ReadonlyMap<string, unknown>
+  isHosting(vm: string): boolean
+}
 
 /** Removes the disks of VMs that this node no longer hosts, and keeps those that were set aside. */
 export class DiskSweeper {
@@ -55,9 +59,9 @@ export class DiskSweeper {
   }
 
   /** Starts a sweep if one is due. */
-  reconcile(all: readonly VmDefinition[], hosts: LocalHosts): void {
+  reconcile(all: readonly VmDefinition[], hosts: HostProcesses): void {
     const { clock, logger, membership } = this.#deps
-    this.#hasDisks ||= hosts.vms.length > 0
+    this.#hasDisks ||= hosts.byVm.size > 0
     const givenUp = all.flatMap((vm) => vm.setAsideFolderIds ?? []).join()
     if (this.#isSweeping || (clock.now() < this.#sweepAt && givenUp === this.#givenUp)) return
     this.#sweepAt = clock.now() + SWEEP_MS

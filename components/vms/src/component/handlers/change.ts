@@ -9,7 +9,9 @@ import { describeLack, hasRoom } from '../../core/placement/plan-vm-hosts.ts'
 import { memoryFor, withColdCeiling } from '../../core/memory/vm-memory.ts'
 import { isAppliance, type VmDefinition, withVersion } from '../definition.ts'
 import { withPowerCut } from '../describe/describe-vm.ts'
-import { definitionOf, describeNow, startAgain, stoppedOn } from './lifecycle.ts'
+import { startAgain, stoppedOn } from './lifecycle.ts'
+import { describeNow } from '../describe/describe-now.ts'
+import { definitionOf } from '../store.ts'
 import type { VmManager } from '../vm-manager.ts'
 import type { KnownHost } from '../placement/fit-hosts.ts'
 import type { VmView } from '../leases/vm-view.ts'
@@ -57,7 +59,7 @@ export async function vmChange(
   const system = isRenewed ? (await vms.images.findSystem(before.image.name, finding)).ref : given
   const apply = (vm: VmDefinition): VmDefinition => {
     const changed = withChanges({ ...vm, ...lan }, input, system)
-    return isRenewed ? vms.withNewDevices(changed) : changed
+    return isRenewed ? vms.formats.withNewDevices(changed) : changed
   }
   await checkChange(vms, before, apply(before))
   // This refuses if no host answers, since the guest may be serving behind a partition.
@@ -106,7 +108,7 @@ function lanChangeOf(
 ): Pick<VmDefinition, 'lanMac'> | undefined {
   if (lanDevice === undefined || lanDevice === (vm.lanMac !== undefined)) return undefined
   if (vm.network === undefined) throw new UsageError(`${vm.name} was made without a network`)
-  return { lanMac: lanDevice ? vms.planLanMac(vm) : undefined }
+  return { lanMac: lanDevice ? vms.formats.planLanMac(vm) : undefined }
 }
 
 /**

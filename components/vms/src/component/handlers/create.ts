@@ -23,7 +23,7 @@ import {
   hostWarnings,
   whyCrowded,
 } from '../placement/host-warnings.ts'
-import { distanceOf, linkOf } from '../placement/host-link.ts'
+import { siteDelayField, linkField } from '../placement/host-link.ts'
 import type { HostsOptions } from '../placement/placement.ts'
 import type { FoundImage } from '../images/image-manager.ts'
 import { portsOf } from '../images/made-images.ts'
@@ -37,7 +37,10 @@ import {
 import { planOwnLoader } from '../own-loader/plan.ts'
 import { withoutUnmet } from '../manifest-changes.ts'
 import { unmetOfNew } from './fit.ts'
-import { checkHolding, definitionOf, describeNow, vmStart } from './lifecycle.ts'
+import { vmStart } from './lifecycle.ts'
+import { describeNow } from '../describe/describe-now.ts'
+import { definitionOf } from '../store.ts'
+import { checkHolding } from './protect.ts'
 import { noteIn, planChange } from './plan-change.ts'
 import type { VmManager } from '../vm-manager.ts'
 import { checkMaxDelay, checkSurvival, planSurvival } from '../volume/plan-survival.ts'
@@ -65,7 +68,7 @@ export async function vmCreate(
   }
   const { view } = await vms.leases.view(input.name)
   const definition = await defineVm(vms, input, { ...options, find })
-  const crowded = whyCrowded(definition, await vms.findHosts(definition, options))
+  const crowded = whyCrowded(definition, await vms.nodes.findHosts(definition, options))
   if (definition.volume) await vms.volumes.prepareNew(definition, options)
   const vm = definition.volume
     ? (await vmStart(vms, definition, options)).vm
@@ -133,13 +136,13 @@ export async function defineVm(
   const loader = planOwnLoader(input, found)
   const wishes = { ...input, ...loader }
   checkSurvival(wishes)
-  checkMayHaveExtras(vms, input)
+  checkMayHaveExtras(vms.formats, input)
   checkMemory(input, found)
   const survival = planSurvival(wishes, found.diskBytes)
   const placeAmong = (counted: HostsOptions) =>
     platformFor(vms, { ...wishes, ...survival }, { ...options, ...counted })
   const first = await placeAmong({})
-  const extras = inherited ?? (await makeExtras(vms, input, options))
+  const extras = inherited ?? (await makeExtras(vms.images, input, options))
   // Choose the address only now, because another VM may take one while the image is built.
   let way = input.network ? await networkFor(vms, input, { ...options, opens: true }) : undefined
   const { view } = await vms.leases.view(name)
@@ -166,7 +169,7 @@ export async function defineVm(
       isNew: true,
       bootEpoch: String(view.epoch),
     }
-    const planned = vms.userData.sealed(vms.withNewDevices(plain))
+    const planned = vms.userData.sealed(vms.formats.withNewDevices(plain))
     checkKernelArguments(planned, found)
     vms.placement.checkReaders(planned)
     return planned
@@ -212,7 +215,9 @@ function lanOf(
   way: Way | undefined,
 ): Pick<VmDefinition, 'lanMac'> {
   if (!lanDevice || !way) return {}
-  return { lanMac: vms.planLanMac({ name, hosts: [...hosts], gateways: [...way.gateways] }) }
+  return {
+    lanMac: vms.formats.planLanMac({ name, hosts: [...hosts], gateways: [...way.gateways] }),
+  }
 }
 
 function connectionOf({
@@ -286,14 +291,14 @@ async function planNew(
       checkSurvival(wishes)
       checkMaxDelay(input)
       checkLanDevice(input)
-      checkMayHaveExtras(vms, input)
+      checkMayHaveExtras(vms.formats, input)
       checkPrivate(input, input.ports ?? [])
       if (found === undefined) return
       checkMemory(input, found)
       planSurvival(wishes, found.diskBytes)
     })
     .catch(note)
-  await findCdrom(vms, input).catch(note)
+  await findCdrom(vms.images, input).catch(note)
   if (input.namespace !== undefined) {
     const after = { ...input, ...planSurvival(input, undefined) }
     await vms.definitions.checkQuota({ after }, options).catch(note)
@@ -335,8 +340,8 @@ function costsOf(
   return {
     ...hostWarnings(vm, candidates),
     ...(crowded.length > 0 && { crowded }),
-    ...linkOf(vm, candidates),
-    ...distanceOf(vm, candidates),
+    ...linkField(vm, candidates),
+    ...siteDelayField(vm, candidates),
     ...(cost && { hashPauseMs: cost.pauseMs }),
     // Another mode may choose other hosts.
     ...emulationCostOf({ ...vm, hosts: [] }, candidates),
@@ -375,7 +380,7 @@ async function platformFor(
   const { namespace, firmware, tuning, rules, tpm, growsRoot = false } = input
   const version = versionOf({ namespace, tuning, growsRoot, tpm, ...(firmware && { firmware }) })
   const size = { memoryMebibytes, memoryFloorMebibytes: input.memoryFloorMebibytes, survive }
-  const known = await vms.findHosts(
+  const known = await vms.nodes.findHosts(
     { name, apartFrom, rules, tuning, version, tpm, ...size },
     options,
   )
@@ -386,7 +391,7 @@ async function platformFor(
   }
   const request = { hosts: [], backups, ...size, tuning, lost: new Set<NodeId>() }
   const namesGic = vms.placement.isReadByAll(5)
-  const enablesAvx = vms.mayEnableAvx
+  const enablesAvx = vms.formats.mayEnableAvx
   const wishes = { architecture: hostArchitecture(), accelerator, cpus, namesGic, enablesAvx }
   const plan = planPlatform(known, wishes, request)
   const fit = plan?.candidates.filter((one) => whyNotNew(one) === undefined) ?? []
@@ -396,8 +401,8 @@ async function platformFor(
   }
   const renewed = { ...size, tuning, hardware: { deviceVersion: 2 } }
   const mayHaveCeiling = (): boolean =>
-    vms.mayHaveNewDevices({ hosts: [...plan.hosts], gateways: [] }) &&
-    isElastic(withColdCeiling(renewed, vms.mayHaveCeilings))
+    vms.formats.mayHaveNewDevices({ hosts: [...plan.hosts], gateways: [] }) &&
+    isElastic(withColdCeiling(renewed, vms.formats.mayHaveColdCeilings))
   if (isElastic(size) && !mayHaveCeiling())
     return await platformFor(vms, { ...input, memoryFloorMebibytes: undefined }, options)
   if (plan.hosts.length >= Math.min(request.backups + 1, fit.length)) return plan
@@ -416,7 +421,7 @@ async function networkFor(
   { address: wanted, privatePorts }: CommandInput<'vm.create'>,
   { opens = false, taken: justTaken = [], ...options }: WayOptions,
 ): Promise<Way> {
-  const leading = privatePorts && !opens ? vms.gateways : await vms.findGateways(options)
+  const leading = privatePorts && !opens ? vms.gateways : await vms.nodes.findGateways(options)
   const gateways = leading.filter(({ isOld }) => !isOld)
   if (gateways.length === 0 && privatePorts) {
     const { own, definitions } = vms

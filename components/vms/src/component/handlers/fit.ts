@@ -70,9 +70,9 @@ export async function unmetOfNew(
 async function lacksOfNew(vms: VmManager, input: NewVm, image: FitInit['image']): Promise<Lacks> {
   const isUefi = image !== undefined && ownLoaderOf(image)?.firmware === 'uefi'
   const noUefi = toDo(`${input.image} does not boot by UEFI`, 'import it with --boot uefi')
-  const both = isUefi ? (vms.mayHaveExtras ? undefined : TOO_OLD) : noUefi
+  const both = isUefi ? (vms.formats.mayHaveExtras ? undefined : TOO_OLD) : noUefi
   if (both !== undefined || !input.tpm) return { tpm: both, secureBoot: both }
-  const hosts = await vms.findHosts({ name: input.name, apartFrom: [], tpm: true })
+  const hosts = await vms.nodes.findHosts({ name: input.name, apartFrom: [], tpm: true })
   const isUnable = hosts.length > 0 && hosts.every(({ unfit }) => unfit !== undefined)
   const noHost = toDo('no host can run swtpm', 'sudo apt-get install swtpm')
   return { tpm: isUnable ? noHost : undefined, secureBoot: undefined }

@@ -19,7 +19,7 @@ export async function planBoot(vms: VmManager, vm: VmDefinition): Promise<Partia
     cpus,
     before: { accelerator, hardware },
     namesGic: hardware.gicVersion !== undefined,
-    enablesAvx: vms.mayEnableAvx,
+    enablesAvx: vms.formats.mayEnableAvx,
   }
   const known = await vms.placement.hosts(vm)
   // Normally the remaining hosts replace lost ones. If none is left, other nodes can boot the VM if
@@ -50,7 +50,7 @@ function withDevicesOf(
  * can read that.
  */
 async function nameHardware(vms: VmManager, vm: VmDefinition): Promise<Partial<VmDefinition>> {
-  const leading = await vms.findGateways()
+  const leading = await vms.nodes.findGateways()
   const areNew = vm.gateways.every((node) => leading.some((one) => one.node === node && !one.isOld))
   const platform = sharedPlatform(await vms.placement.hosts(vm), vm)
   return areNew && platform ? { version: 2, ...platform } : {}

@@ -11,7 +11,7 @@ import { changeInputOf, withoutUnmet } from '../manifest-changes.ts'
 import { whyCrowded } from '../placement/host-warnings.ts'
 import { checkChange, withChanges } from './change.ts'
 import { unmetOfExisting } from './fit.ts'
-import { describeNow } from './lifecycle.ts'
+import { describeNow } from '../describe/describe-now.ts'
 
 /** Returns a handler that adds refusals to the list, and throws other errors. */
 export function noteIn(lacks: Advised[]): (error: unknown) => undefined {
@@ -38,6 +38,6 @@ export async function planChange(
   const plan = { hosts: vm.hosts, ...lackFields(lacks), unmet }
   if (lacks.length > 0 || memoryFor(changed, 'active') <= memoryFor(vm, 'active')) return plan
   const hosts = [...new Set([...vm.hosts.filter((node) => node === now.node), ...vm.hosts])]
-  const crowded = whyCrowded({ ...changed, hosts }, await vms.findHosts(changed, options))
+  const crowded = whyCrowded({ ...changed, hosts }, await vms.nodes.findHosts(changed, options))
   return { ...plan, ...(crowded.length > 0 && { crowded, warnings: crowded }) }
 }

@@ -2,7 +2,8 @@ import { connect } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 import type { AbortOptions } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from '../commands.ts'
-import { definitionOf, describeNow } from './lifecycle.ts'
+import { describeNow } from '../describe/describe-now.ts'
+import { definitionOf } from '../store.ts'
 import type { VmManager } from '../vm-manager.ts'
 
 /** The delay between connection attempts. */

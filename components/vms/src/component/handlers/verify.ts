@@ -1,7 +1,7 @@
 import { ConflictError, NotReadyError, UsageError } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import type { CommandInput, CommandResult } from '../commands.ts'
-import { definitionOf } from './lifecycle.ts'
+import { definitionOf } from '../store.ts'
 import type { VmManager } from '../vm-manager.ts'
 
 /** Handles `vm.verify`: the VM's host process here compares its memory with its standbys. */

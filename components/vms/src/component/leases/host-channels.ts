@@ -1,8 +1,7 @@
-/** Channels that host processes open to a daemon. */
-import type { NodeContext, RunningComponent } from '@mycelium/component'
+/** Serves the channels over which host processes on other machines take their leases. */
+import type { RunningComponent } from '@mycelium/component'
 import { PeerChannel, type PeerChannelDeps } from '@mycelium/component/peers'
 import type { BulkChannel, NodeId } from '@mycelium/interface'
-import type { UnixChannels } from '@mycelium/rhizomorph'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { partsOf } from '../../host-protocol/purposes.ts'
 
@@ -27,18 +26,4 @@ export function createHostLeases(
     await context.leaseDoor.serve(`${channel.remote}/${vm}` as NodeId, channel)
   }
   return { handlers: {}, start: ({ signal }) => void HOST_CHANNELS.serve(context, serve, signal) }
-}
-
-/** Accepts channels from this machine's host processes until `signal` aborts. Never rejects. */
-export async function acceptHosts(
-  { near, logger }: { readonly near: UnixChannels } & Pick<NodeContext, 'logger'>,
-  serve: (channel: BulkChannel) => Promise<void>,
-  { signal }: { readonly signal: AbortSignal },
-): Promise<void> {
-  try {
-    for await (const channel of near.accept('vm/', { signal })) void serve(channel)
-  } catch (error) {
-    if (!signal.aborted)
-      logger.log('error', 'hosts of VMs are not served', { error: String(error) })
-  }
 }

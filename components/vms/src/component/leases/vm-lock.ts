@@ -1,4 +1,4 @@
-import { acquireLock, type LockDeps } from '@mycelium/component'
+import { acquireLock, codeOf, type LockDeps } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 
 export interface VmLockDeps extends Pick<LockDeps, 'leases'> {
@@ -19,4 +19,15 @@ export async function withVmLock<Result>(
 ): Promise<Result> {
   await using lock = await acquireLock(deps, `vm-conversion/${name}`, { wait, signal })
   return await work(AbortSignal.any([deps.stopped, lock.lost]))
+}
+
+/** Like {@link withVmLock}, but does nothing while another daemon holds the lock. */
+export async function ifVmUnlocked(
+  deps: VmLockDeps,
+  name: string,
+  work: (held: AbortSignal) => Promise<void>,
+): Promise<void> {
+  await withVmLock(deps, name, { wait: false }, work).catch((error: unknown) => {
+    if (codeOf(error) !== 'ERR_LEASE_HELD') throw error
+  })
 }

@@ -1,4 +1,4 @@
-import { decodeVmRecord, type VmRecord } from '@mycelium/endophyte'
+import { decodeVmRecord, holdersIn, type VmRecord } from '@mycelium/endophyte'
 import type { LeaseView, NodeId } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
 
@@ -37,4 +37,10 @@ export function stateOf(
   if (active !== undefined) return 'running'
   const hasRun = record !== undefined && view.epoch > BigInt(bootEpoch)
   return hasRun ? 'lost' : 'starting'
+}
+
+/** Returns the standbys that are in sync. */
+export function standbysIn({ record, active }: VmView): readonly NodeId[] {
+  // A host that has just taken over is still listed in the record.
+  return record ? holdersIn(record).filter((node) => node !== active) : []
 }

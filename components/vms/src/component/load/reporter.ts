@@ -5,20 +5,28 @@ import { measureMemory } from '@mycelium/fabric'
 import { CpuMeter } from '../../core/load/cpu-meter.ts'
 import type { MachineLoad } from '../../core/load/machine-load.ts'
 import type { GuestUse } from '../../core/memory/memory-ledger.ts'
-import type { LocalHost } from '../supervisor/local-host.ts'
+import type { HostState } from '../../host-protocol/host-wire.ts'
 import { LOADS } from './peer-rpc.ts'
 import { readCpuTicks, readUsedBytes, readUsedMs, readWaitedMs } from './proc-files.ts'
 
 const MEBIBYTE = 2 ** 20
 
-type Host = Pick<LocalHost, 'pid' | 'qemuPid' | 'vcpuThreads' | 'state'>
+/** A host process and its QEMU, as far as they have reported. */
+export interface MeasuredHost {
+  readonly pid: number | undefined
+  readonly qemuPid: number | undefined
+  readonly vcpuThreads: readonly number[]
+  readonly state: HostState
+}
+
 /** The host processes on this machine, by the name of their VM. */
-export type MeasuredHosts = ReadonlyMap<string, Host>
+export type MeasuredHosts = ReadonlyMap<string, MeasuredHost>
 
-export const pidsOf = ({ pid, qemuPid }: Host): number[] => [pid ?? [], qemuPid ?? []].flat()
-export const identityOf = (host: Host): string => [host.state.role, ...pidsOf(host)].join()
+export const pidsOf = ({ pid, qemuPid }: MeasuredHost): number[] =>
+  [pid ?? [], qemuPid ?? []].flat()
+export const identityOf = (host: MeasuredHost): string => [host.state.role, ...pidsOf(host)].join()
 
-export function measureGuest(host: Host): GuestUse {
+export function measureGuest(host: MeasuredHost): GuestUse {
   const { own, shared } = readUsedBytes(pidsOf(host))
   return { ram: shared / MEBIBYTE, processes: own / MEBIBYTE }
 }

@@ -39,6 +39,16 @@ interface HostingDeps extends Pick<NodeContext, 'clock' | 'logger' | 'workload' 
   readonly measure?: () => Promise<void>
 }
 
+/** What the offer says about the guests of this machine. */
+interface GuestReports {
+  /** The reports on their files, by VM id. */
+  readonly files: ReadonlyMap<string, FileReport>
+  /** The details on the delay of those that run here. */
+  readonly delays: ServiceDetails
+  /** The details on the memory that they need. */
+  readonly memory: ServiceDetails
+}
+
 /** What a component gets with `HOSTING_SERVICE`. */
 export interface HostingOfNode {
   readonly hosting: Hosting
@@ -95,18 +105,12 @@ export class Hosting implements AsyncDisposable {
   readonly #tpmSchedule = new ProbeSchedule()
   /** Why this machine cannot give a guest a TPM. */
   #noTpm: string | undefined
+  #reports: GuestReports = { files: new Map(), delays: {}, memory: {} }
+  #hosts: MeasuredHosts = new Map()
   /** False until the first probe has shown whether this machine can host VMs. */
   isKnown = true
   /** This machine's capabilities, or undefined if it hosts no VMs. */
   abilities: HostAbilities | undefined
-  /** The reports on the files of its VMs, by VM id. */
-  files: ReadonlyMap<string, FileReport> = new Map()
-  /** The details on the delay of the VMs that run here. */
-  delays: ServiceDetails = {}
-  /** The details on the memory that its guests need. */
-  memory: ServiceDetails = {}
-  /** The host processes whose load is reported. */
-  hosts: MeasuredHosts = new Map()
 
   constructor(deps: HostingDeps, kvmDevice = '/dev/kvm') {
     this.#kvmDevice = kvmDevice
@@ -124,10 +128,25 @@ export class Hosting implements AsyncDisposable {
     this.#polling = new ReconcileLoop(this.#deps, init).run(() => this.#poll())
   }
 
+  /** Replaces these parts of the offer. */
+  advertise(reports: Partial<GuestReports>): void {
+    this.#reports = { ...this.#reports, ...reports }
+  }
+
+  /** Sets the host processes whose load is reported. The map may change later. */
+  measure(hosts: MeasuredHosts): void {
+    this.#hosts = hosts
+  }
+
+  get hosts(): MeasuredHosts {
+    return this.#hosts
+  }
+
   get offers(): readonly Offer[] {
     if (this.abilities === undefined) return []
     const reasons = { ...this.refusals.details, ...this.failures.details, ...this.untuned.details }
-    const reports = { ...detailsOfReports(this.files), ...this.delays, ...this.memory }
+    const { files, delays, memory } = this.#reports
+    const reports = { ...detailsOfReports(files), ...delays, ...memory }
     const port = this.#portMbit && { portMbit: [`${this.#portMbit}`] }
     const own = { ...detailsOf(this.abilities), ...readerDetails(this.#deps.releases) }
     const tpm = this.#noTpm && { noTpm: [this.#noTpm.slice(0, DETAIL_CHARS_MAX)] }

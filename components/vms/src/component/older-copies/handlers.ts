@@ -6,13 +6,9 @@ import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { type BootableCopy, newestOf, withCopiesSetAside } from '../../core/disks/older-copies.ts'
 import type { CommandInput, CommandResult } from '../commands.ts'
 import { type VmDefinition, volumeNameOf, withVersion } from '../definition.ts'
-import {
-  checkBootable,
-  definitionOf,
-  describeNow,
-  orderBoot,
-  vmStop,
-} from '../handlers/lifecycle.ts'
+import { checkBootable, orderBoot, vmStop } from '../handlers/lifecycle.ts'
+import { describeNow } from '../describe/describe-now.ts'
+import { definitionOf } from '../store.ts'
 import { type VmLockDeps, withVmLock } from '../leases/vm-lock.ts'
 import type { VmView } from '../leases/vm-view.ts'
 import { askForCopies, type OlderCopiesDeps } from './peer-rpc.ts'

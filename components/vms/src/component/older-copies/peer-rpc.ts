@@ -9,7 +9,7 @@ import * as z from 'zod'
 import { vmName } from '@mycelium/lan'
 import { storageId, type VmDefinition } from '../definition.ts'
 import { diskFolderOf } from '../folders.ts'
-import { definitionOf } from '../handlers/lifecycle.ts'
+import { definitionOf } from '../store.ts'
 import type { VmManagerDeps } from '../context.ts'
 import type { VmManager } from '../vm-manager.ts'
 import { vmNameOf } from '../disks/disk-folders.ts'
@@ -87,7 +87,7 @@ export function serveOlderCopies(deps: OlderCopiesDeps): Disposable {
       case 'promote': {
         const vm = await untilClosed(deps, asked, signal)
         await moveIntoUse(diskFolder, vm, asked.from)
-        vms.sweeper?.sweepSoon()
+        vms.sweeper.sweepSoon()
         return {}
       }
       case 'delete': {
@@ -95,7 +95,7 @@ export function serveOlderCopies(deps: OlderCopiesDeps): Disposable {
         const own = names.filter((name) => vmNameOf(name) === asked.vm)
         const deleted = own.map((name) => join(diskFolder, name))
         for (const folder of deleted) await deleteCopy(folder)
-        vms.sweeper?.sweepSoon()
+        vms.sweeper.sweepSoon()
         return { deleted }
       }
     }

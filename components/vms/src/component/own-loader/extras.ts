@@ -4,8 +4,8 @@ import { NotReadyError, UsageError } from '@mycelium/component'
 import { ownLoaderOf } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
 import type { CommandInput } from '../commands.ts'
-import type { ImageRef } from '../images/image-manager.ts'
-import type { VmManager } from '../vm-manager.ts'
+import type { ImageManager, ImageRef } from '../images/image-manager.ts'
+import type { NewFormats } from '../placement/new-formats.ts'
 import type { OpenedVm } from '../secret.ts'
 import type { ExtraImages } from '../images/boot-files.ts'
 
@@ -21,7 +21,7 @@ export function wantsExtras({ tpm, secureBoot, cdrom }: Wishes): boolean {
 }
 
 /** @throws {NotReadyError} a node might take such a VM for deleted, or restore it without them */
-export function checkMayHaveExtras({ mayHaveExtras }: VmManager, wishes: Wishes): void {
+export function checkMayHaveExtras({ mayHaveExtras }: NewFormats, wishes: Wishes): void {
   if (mayHaveExtras || !wantsExtras(wishes)) return
   throw new NotReadyError(
     'a VM gets no TPM, Secure Boot or second CD while a node runs an older release, or while an ' +
@@ -32,7 +32,7 @@ export function checkMayHaveExtras({ mayHaveExtras }: VmManager, wishes: Wishes)
 
 /** Returns the image for the second CD. Rejects with `ERR_NODE_USAGE` if that is no ISO. */
 export async function findCdrom(
-  { images }: VmManager,
+  images: ImageManager,
   { cdrom }: Wishes,
 ): Promise<ImageRef | undefined> {
   if (cdrom === undefined) return undefined
@@ -43,14 +43,14 @@ export async function findCdrom(
 
 /** Finds the images, which may download the firmware, and makes the key. */
 export async function makeExtras(
-  vms: VmManager,
+  images: ImageManager,
   wishes: Wishes,
   options: AbortOptions,
 ): Promise<Extras> {
-  const cdromImage = await findCdrom(vms, wishes)
+  const cdromImage = await findCdrom(images, wishes)
   return {
     ...(cdromImage && { cdromImage }),
-    ...(wishes.secureBoot && { firmwareImage: await vms.images.findSecureFirmware(options) }),
+    ...(wishes.secureBoot && { firmwareImage: await images.findSecureFirmware(options) }),
     ...(wishes.tpm && { tpmKey: randomBytes(TPM_KEY_BYTES).toString('base64') }),
   }
 }

@@ -3,8 +3,7 @@ import type { SecretDeps } from '@mycelium/component/records'
 import type { MonotonicMs } from '@mycelium/interface'
 import { withTimeout } from '@mycelium/interface/system'
 import type { VmDefinition } from '../definition.ts'
-import { isReadForGood } from '../placement/new-formats.ts'
-import type { Placement } from '../placement/placement.ts'
+import type { NewFormats } from '../placement/new-formats.ts'
 import { type OpenedVm, openUserData, sealUserData, USER_DATA } from '../secret.ts'
 import type { VmStore } from '../store.ts'
 
@@ -15,7 +14,7 @@ const KEY_WAIT_MS = 10_000
 const RETRY_MS = 10_000
 
 export interface UserDataDeps extends NodeContext, SecretDeps {
-  readonly placement: Pick<Placement, 'isReadByAll' | 'unknownToRead'>
+  readonly formats: Pick<NewFormats, 'isReadForGood'>
   readonly definitions: () => VmStore
   readonly stopped: AbortSignal
 }
@@ -77,6 +76,6 @@ export class UserData {
   }
 
   #maySeal(vm: VmDefinition): boolean {
-    return vm.cloudInit !== undefined && isReadForGood(this.#deps, vm, SEALED)
+    return vm.cloudInit !== undefined && this.#deps.formats.isReadForGood(vm, SEALED)
   }
 }

@@ -1,9 +1,7 @@
 /** The additional standby that a VM has while a move or an upgrade replaces a host. */
-import { codeOf } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
 import type { VmDefinition } from '../definition.ts'
 import type { VmStore } from '../store.ts'
-import { type VmLockDeps, withVmLock } from '../leases/vm-lock.ts'
 
 /** Returns the definition as the repair of hosts must see it, which would drop that standby. */
 export function withExtraHost(vm: VmDefinition): VmDefinition {
@@ -22,17 +20,4 @@ export async function giveUpExtraHost(
     (now) => now.extraHost && { ...now, extraHost: undefined },
     options,
   )
-}
-
-/** Gives up a move whose daemon has died. It does nothing while that daemon is at work. */
-export async function resumeExtraHost(
-  deps: VmLockDeps,
-  definitions: Pick<VmStore, 'change'>,
-  name: string,
-): Promise<void> {
-  await withVmLock(deps, name, { wait: false }, (signal) =>
-    giveUpExtraHost(definitions, name, { signal }),
-  ).catch((error: unknown) => {
-    if (codeOf(error) !== 'ERR_LEASE_HELD') throw error
-  })
 }

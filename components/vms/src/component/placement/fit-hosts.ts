@@ -19,6 +19,7 @@ import {
   type VmHostsPlan,
 } from '../../core/placement/plan-vm-hosts.ts'
 import type { DelayReport } from '../../core/health/delay-watch.ts'
+import { hasOwnCpu } from '../../schemas/hardware.ts'
 import type { VmDefinition } from '../definition.ts'
 import type { FileReport } from '../offer/file-reports.ts'
 import { withAvxOf, withoutAvx } from './guest-avx.ts'
@@ -82,18 +83,6 @@ export function judgeHosts(
   const own = judgeByOwnCpu(hosts, needs, platform)
   if (current.some((host) => whyNot(host, needs, platform) !== undefined)) return own
   return own.map((host, index) => (host.needsNamedCpu ? named[index]! : host))
-}
-
-/**
- * Whether each host boots the guest with its own CPU (ADR 123). The CPU in the definition then
- * matters only to older releases.
- */
-export function hasOwnCpu({
-  accelerator,
-  hardware,
-  survive = 'memory',
-}: Pick<GuestNeeds, 'accelerator' | 'hardware' | 'survive'>): boolean {
-  return accelerator === 'kvm' && hardware !== undefined && survive !== 'memory'
 }
 
 function judgeByNamedCpu(

@@ -12,7 +12,7 @@ const ASSUMED_MBIT = 1_000
 const LAN_ROUND_TRIP_MS_MAX = 10
 
 /** The field `siteDelay` of a VM or a plan. It is absent while all hosts are in one site. */
-export function distanceOf(
+export function siteDelayField(
   { hosts, survive }: Pick<VmDefinition, 'hosts'> & GuestSize,
   known: readonly KnownHost[],
   active?: string,
@@ -22,7 +22,7 @@ export function distanceOf(
 }
 
 /** The field `link` of a VM or a plan. It is absent unless memory is copied to a standby. */
-export function linkOf(
+export function linkField(
   { hosts, survive = 'memory' }: Pick<VmDefinition, 'hosts'> & GuestSize,
   known: readonly KnownHost[],
 ): { link?: HostLink } {

@@ -7,17 +7,21 @@ import type { VmDefinition } from '../definition.ts'
 import { imagesOf } from '../images/boot-files.ts'
 import type { KnownHost } from './fit-hosts.ts'
 import type { HostsOptions, Placement, VmToPlace } from './placement.ts'
+import { withLoad } from '../../core/load/machine-load.ts'
+import type { LoadSurvey } from '../load/peer-rpc.ts'
 import type { VmManagerDeps } from '../context.ts'
 
 /** How long the offer of a newly started gateway or host may take to become known. */
 export const OFFER_MS_MAX = 5_000
 
+type Deps = VmManagerDeps & { readonly placement: Placement; readonly loads: LoadSurvey }
+
 /** The other nodes by their roles for VMs, as far as this node knows them. */
 export class KnownNodes {
-  readonly #deps: VmManagerDeps
+  readonly #deps: Deps
   readonly #stopped: AbortSignal
 
-  constructor(deps: VmManagerDeps, stopped: AbortSignal) {
+  constructor(deps: Deps, stopped: AbortSignal) {
     this.#deps = deps
     this.#stopped = stopped
   }
@@ -59,15 +63,14 @@ export class KnownNodes {
   }
 
   /**
-   * Returns the nodes that host VMs, after waiting until this node has probed itself and advertised
-   * the result.
+   * Returns the nodes that host VMs, with their load. It first waits until this node has probed
+   * itself and advertised the result.
    */
   async findHosts(
-    placement: Placement,
     vm: VmToPlace,
     { signal, ...counted }: AbortOptions & HostsOptions = {},
   ): Promise<readonly KnownHost[]> {
-    const { clock, hosting, membership } = this.#deps
+    const { clock, hosting, membership, placement, loads } = this.#deps
     const end = AbortSignal.any([this.#stopped, ...(signal ? [signal] : [])])
     while (!hosting.isKnown && !end.aborted) await pause(POLL_INTERVAL_MS, end, clock)
     const until = clock.now() + OFFER_MS_MAX
@@ -75,7 +78,10 @@ export class KnownNodes {
       end.throwIfAborted()
       const hosts = await placement.hosts(vm, counted)
       const isTold = hosts.some(({ node }) => node === membership.node)
-      if (isTold || hosting.abilities === undefined || clock.now() >= until) return hosts
+      if (isTold || hosting.abilities === undefined || clock.now() >= until) {
+        const reports = await loads.ask()
+        return hosts.map((host) => withLoad(host, reports.get(host.node)))
+      }
       await pause(POLL_INTERVAL_MS, end, clock)
     }
   }

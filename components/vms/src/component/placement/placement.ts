@@ -220,37 +220,37 @@ export class Placement {
         holders: await this.#readHolders(),
       },
     )
-    const demoted = offersOf(VMS_SERVICE).filter(({ details }) => details?.['demoted'])
     const version = Math.max(vm.rules?.require ? 8 : 0, vm.version ?? 0)
-    const outdated = offersOf(VMS_SERVICE).filter(
-      ({ details }) =>
-        ((version === 6 || version >= 8) && !readsVersion(details, version)) ||
-        (vm.hasColdCeiling === true && !details?.['keepsColdCeilings']),
-    )
-    const naming = offersOf(VMS_SERVICE).filter(({ details }) => !details?.['givesOwnCpu'])
+    const isTooOld = (details: KnownOffer['details']): boolean =>
+      ((version === 6 || version >= 8) && !readsVersion(details, version)) ||
+      (vm.hasColdCeiling === true && !details?.['keepsColdCeilings'])
     const labels = this.#deps.labels?.()
     const zones = new Map(offersOf(ZONE_SERVICE).map((one) => [one.node, one.details?.['zone']]))
     const able = this.#cephNodesFor(vm)
     const offered = new Map(offersOf(VMS_SERVICE).map((one) => [one.node, one.details]))
     const sitingOf = this.#sitingFor(vm)
-    return hosts.map((host) => ({
-      ...host,
-      // An outage of Ceph must not remove standbys, so such a host is not `unfit`.
-      ...(able.length > 0 && !able.includes(host.node) && { unmet: NO_CEPH }),
-      ...judgeNode(vm.rules, { node: host.node, labels: labels?.get(host.node) }),
-      ...(vm.tpm && tpmLackIn(offered.get(host.node))),
-      ...(outdated.some(({ node }) => node === host.node) && { unfit: TOO_OLD }),
-      ...(vm.formerHosts?.includes(host.node) && { unfit: FORMER }),
-      ...(naming.some(({ node }) => node === host.node) && { needsNamedCpu: true }),
-      ...this.#networkOf(host.node, offered.get(host.node)),
-      ...(isShortIn(offered.get(host.node)) && { isShort: true }),
-      ...trust.standingOf(host.node),
-      zone: zones.get(host.node)?.[0],
-      siting: sitingOf(host.node),
-      ...(vm.survive === 'disk' && { domain: trustDomainOf(host.node, labels?.get(host.node)) }),
-      ...(demoted.some(({ node }) => node === host.node) && { isDemoted: true }),
-      ...(isDrained(this.#deps.workload?.drainOf?.(host.node)) && DRAINED),
-    }))
+    return hosts.map((host) => {
+      const { node } = host
+      const details = offered.get(node)
+      return {
+        ...host,
+        // An outage of Ceph must not remove standbys, so such a host is not `unfit`.
+        ...(able.length > 0 && !able.includes(node) && { unmet: NO_CEPH }),
+        ...judgeNode(vm.rules, { node, labels: labels?.get(node) }),
+        ...(vm.tpm && tpmLackIn(details)),
+        ...(offered.has(node) && isTooOld(details) && { unfit: TOO_OLD }),
+        ...(vm.formerHosts?.includes(node) && { unfit: FORMER }),
+        ...(offered.has(node) && !details?.['givesOwnCpu'] && { needsNamedCpu: true }),
+        ...this.#networkOf(node, details),
+        ...(isShortIn(details) && { isShort: true }),
+        ...trust.standingOf(node),
+        zone: zones.get(node)?.[0],
+        siting: sitingOf(node),
+        ...(vm.survive === 'disk' && { domain: trustDomainOf(node, labels?.get(node)) }),
+        ...(details?.['demoted'] && { isDemoted: true }),
+        ...(isDrained(this.#deps.workload?.drainOf?.(node)) && DRAINED),
+      }
+    })
   }
 
   /** Returns the memory of each node that hosts VMs and has reported it, and what they reserve. */

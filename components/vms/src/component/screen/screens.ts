@@ -16,10 +16,11 @@ import type { BulkChannel, NodeId } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import { ChannelStream } from '@mycelium/lan'
-import { definitionOf } from '../handlers/lifecycle.ts'
+import { definitionOf } from '../store.ts'
 import type { VmManagerDeps } from '../context.ts'
 import type { VmManager } from '../vm-manager.ts'
 import { checkHasScreen } from './no-screen.ts'
+import { screenPurpose } from '../../host-protocol/purposes.ts'
 import { leadToScreen } from '../../host-protocol/screen-channel.ts'
 
 /** The channel purpose. It does not begin with `vm/`, so VM host processes cannot open it. */
@@ -113,7 +114,7 @@ export class Screens implements Disposable {
   async #connect(name: string, node: NodeId, signal: AbortSignal): Promise<Duplex> {
     const { channels, membership } = this.#deps
     const channel = await (node === membership.node
-      ? this.#vms.openScreenChannel(name, signal)
+      ? this.#vms.hosts.open(name, screenPurpose(name), signal)
       : channels.open(node, PREFIX + name, { signal }))
     // The stream may fail before the caller has added an error listener.
     const screen = addAbortSignal(signal, new ChannelStream(channel)).on('error', () => {})

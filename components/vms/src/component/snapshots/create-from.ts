@@ -1,27 +1,16 @@
 /** Creates a VM whose disk is filled from a snapshot or a backup. */
 import { codeOf, NotReadyError } from '@mycelium/component'
-import {
-  createRemoteDisk,
-  diskRequest,
-  type FillDisk,
-  type Resumption,
-} from '@mycelium/storage/component'
+import { createRemoteDisk, diskRequest } from '@mycelium/storage/component'
 import { type VmDefinition, withVersion } from '../definition.ts'
 import { defineVm } from '../handlers/create.ts'
 import { startAgain, vmDelete, vmStop } from '../handlers/lifecycle.ts'
 import { type VmLockDeps, withVmLock } from '../leases/vm-lock.ts'
 import { askStopped } from './host-snapshots.ts'
 import { connectCopy, type CopyRpcDeps } from './peer-rpc.ts'
+import type { DiskContent } from '../vms-of-node.ts'
 import type { VmTemplate } from '../template.ts'
 
 const MEBIBYTE = 2 ** 20
-
-/** The content of a new VM's disk. */
-export interface DiskContent {
-  readonly sizeBytes: number
-  readonly fill: FillDisk
-  readonly resumption?: Resumption | undefined
-}
 
 type Deps = CopyRpcDeps & VmLockDeps
 

@@ -11,7 +11,7 @@ import { messageOf } from '@mycelium/interface/errors'
 import { isScrubDue } from '../../core/disks/scrub-schedule.ts'
 import { type VmDefinition, volumeNameOf } from '../definition.ts'
 import { FINDINGS } from '../findings.ts'
-import { definitionOf } from '../handlers/lifecycle.ts'
+import { definitionOf } from '../store.ts'
 import { describeScrub, type DiskScrub, diskScrub, isClean } from '../../schemas/disk-scrub.ts'
 import { askCopy, type CopyRpcDeps } from './peer-rpc.ts'
 

@@ -12,6 +12,7 @@ import { within } from '@mycelium/interface/system'
 import { performDiskRequest } from '@mycelium/storage/component'
 import type { VmDefinition } from '../definition.ts'
 import { diskNameOf } from '../disks/disk-folders.ts'
+import { snapshotsPurpose } from '../../host-protocol/purposes.ts'
 import type { VmManager } from '../vm-manager.ts'
 import {
   type CopyRequest,
@@ -92,14 +93,15 @@ export class LocalCopy implements Disposable {
   }
 
   async #connect(signal: AbortSignal): Promise<CallClient> {
+    const { vm } = this.#name
     const opening = (this.#host ??= within(OPEN_MS_MAX, signal, async (until) => {
-      return new CallClient(await this.#vms.openSnapshotChannel(this.#name.vm, until))
+      return new CallClient(await this.#vms.hosts.open(vm, snapshotsPurpose(vm), until))
     }))
     const host = await opening.catch(() => undefined)
     if (host && !host.ended.aborted) return host
     if (this.#host === opening) this.#host = undefined
-    throw new NotReadyError(`the host process of ${this.#name.vm} does not answer`, {
-      fix: `if it was started by an earlier release, stop and start ${this.#name.vm}`,
+    throw new NotReadyError(`the host process of ${vm} does not answer`, {
+      fix: `if it was started by an earlier release, stop and start ${vm}`,
     })
   }
 

@@ -2,13 +2,7 @@
  * Returns a VM's disk to a snapshot. The definition records the rollback first, which stops the VM
  * and keeps it from booting. Every later step can be repeated, so any full node can finish it.
  */
-import {
-  codeOf,
-  ConflictError,
-  NotReadyError,
-  ReconcileLoop,
-  withRemedy,
-} from '@mycelium/component'
+import { ConflictError, NotReadyError, ReconcileLoop, withRemedy } from '@mycelium/component'
 import {
   type NewSnapshot,
   newSnapshotId,
@@ -17,14 +11,15 @@ import {
   withNewSnapshot,
 } from '@mycelium/storage/component'
 import { type VmDefinition, volumeNameOf, withVersion } from '../definition.ts'
-import { definitionOf, startAgain, stoppedOn, writeOff } from '../handlers/lifecycle.ts'
-import { type VmLockDeps, withVmLock } from '../leases/vm-lock.ts'
+import { startAgain, stoppedOn, writeOff } from '../handlers/lifecycle.ts'
+import { definitionOf } from '../store.ts'
+import { ifVmUnlocked, type VmLockDeps, withVmLock } from '../leases/vm-lock.ts'
 import {
   askStopped,
   completeHostsOf,
   holdersOf,
-  snapshotsByHost,
   type Outcomes,
+  snapshotsByHost,
 } from './host-snapshots.ts'
 import type { CopyRpcDeps } from './peer-rpc.ts'
 import { snapshotAway } from './snapshot-reader.ts'
@@ -83,14 +78,12 @@ export async function resumeRollbacks(deps: RollbackDeps, signal: AbortSignal): 
 
 /** It does nothing while another daemon is at work. */
 async function resumeRollback(deps: RollbackDeps, { name }: VmDefinition): Promise<void> {
-  await withVmLock(deps, name, { wait: false }, async (held) => {
+  await ifVmUnlocked(deps, name, async (held) => {
     const vm = await definitionOf(deps.vms, name)
     if (vm.rollback === undefined) return
     if (vm.disk) await finishOnHosts(deps, vm, held)
     else await finishOnVolume(deps, vm, { signal: held })
     deps.logger.log('info', 'interrupted rollback of a VM finished', { vm: name })
-  }).catch((error: unknown) => {
-    if (codeOf(error) !== 'ERR_LEASE_HELD') throw error
   })
 }
 

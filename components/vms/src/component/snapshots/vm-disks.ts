@@ -10,10 +10,10 @@ import {
   withoutSnapshot,
 } from '@mycelium/storage/component'
 import { type VmDefinition, volumeNameOf } from '../definition.ts'
-import { definitionOf } from '../handlers/lifecycle.ts'
+import { definitionOf } from '../store.ts'
 import type { ImageRef } from '../images/image-manager.ts'
-import type { VmDisks } from '../vms-of-node.ts'
-import { createVmFrom, type DiskContent, eraseVm } from './create-from.ts'
+import type { DiskContent, VmDisks } from '../vms-of-node.ts'
+import { createVmFrom, eraseVm } from './create-from.ts'
 import { holdersOf, snapshotsByHost } from './host-snapshots.ts'
 import { rollBack, type RollbackDeps } from './rollback.ts'
 import { openSnapshot } from './snapshot-reader.ts'

@@ -5,7 +5,7 @@ import { pause } from '@mycelium/interface/system'
 import * as z from 'zod'
 import type { ConsolePart } from '../../core/supervisor/console-tail.ts'
 import type { LocalHost } from './local-host.ts'
-import type { VmView } from '../leases/vm-view.ts'
+import type { VmLeases } from '../leases/vm-leases.ts'
 
 /** The timeout for a response, in addition to the time that the request waits for new output. */
 const ANSWER_MS_MAX = 5_000
@@ -31,14 +31,7 @@ export const CONSOLES = new PeerRequest<ConsoleQuestion, ConsolePart>({
 export interface ConsolesDeps extends PeerRequestDeps {
   readonly hosts: { get(vm: string): LocalHost | undefined }
   /** Looks up which node runs a VM. */
-  readonly vms: {
-    view(name: string): Promise<VmView>
-    until(
-      name: string,
-      isSo: (view: VmView) => boolean,
-      options?: AbortOptions & { readonly withinMs?: number },
-    ): Promise<VmView>
-  }
+  readonly vms: Pick<VmLeases, 'view' | 'until'>
 }
 
 /**

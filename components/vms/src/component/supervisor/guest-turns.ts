@@ -4,8 +4,8 @@ import type { Clock, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import type { VmDefinition } from '../definition.ts'
 import { readUsedMs, readWaitedMs } from '../load/proc-files.ts'
-import { measureGuest } from '../load/reporter.ts'
-import type { LocalHost, TurnRequest } from './local-host.ts'
+import { type MeasuredHost, measureGuest } from '../load/reporter.ts'
+import type { TurnRequest } from './local-host.ts'
 
 /** How long a boot waits for a guest that comes earlier in the order, and has not asked yet. */
 const EARLIER_MS_MAX = 60_000
@@ -18,14 +18,12 @@ const QUIET = { share: 0.25, ms: 3_000 } as const
  */
 const BUSY = { usedMs: 120_000, ms: 300_000 } as const
 
-type Host = Pick<LocalHost, 'pid' | 'qemuPid' | 'vcpuThreads' | 'state'>
-
 export interface GuestTurnsDeps {
   readonly clock: Clock
   readonly self: NodeId
   readonly heavyWork?: HeavyWork | undefined
   readonly definitions: () => readonly Pick<VmDefinition, 'name' | 'hosts' | 'isStopped'>[]
-  readonly hostOf: (vm: string) => Host | undefined
+  readonly hostOf: (vm: string) => MeasuredHost | undefined
   /** Returns true if this machine keeps the memory with which a waiting guest boots. */
   readonly keepsMemoryFor: (vm: string) => boolean
   /** Returns the node that holds a guest's lease. */

@@ -6,8 +6,7 @@ import { type BootImage, guestSettingArguments, ownLoaderOf } from '@mycelium/im
 import type { VmDefinition } from '../definition.ts'
 import { diskNameOf, diskOf } from '../disks/disk-folders.ts'
 import type { HostSetup } from '../../host-protocol/host-wire.ts'
-import type { BootFiles } from '../images/boot-files.ts'
-import { diskContentOf } from '../own-loader/plan.ts'
+import { type BootFiles, diskContentOf } from '../images/boot-files.ts'
 import type { OpenedVm } from '../secret.ts'
 
 interface Here extends Pick<HostSetup, 'self' | 'certificate'> {

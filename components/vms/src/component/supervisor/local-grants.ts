@@ -11,7 +11,7 @@ import { FINDINGS } from '../findings.ts'
 import { measureGuest } from '../load/reporter.ts'
 import type { VmManagerDeps } from '../context.ts'
 import type { Placement } from '../placement/placement.ts'
-import type { LocalHosts } from '../supervisor/local-hosts.ts'
+import type { LocalHosts } from './local-hosts.ts'
 import { memoryDetails } from '../offer/memory-needs.ts'
 import { shieldFromOomKiller } from '../../oom-score.ts'
 import { CLAIMS, REVIEWS } from './memory-rpc.ts'
@@ -167,7 +167,8 @@ export class LocalGrants implements Disposable {
     const waiting = this.#hosts.states.flatMap(([vm, { memory }]) =>
       memory === 'awaited' ? vm : [],
     )
-    this.#deps.hosting.memory = memoryDetails(new Map(needs), this.#ledger.isShort, waiting)
+    const memory = memoryDetails(new Map(needs), this.#ledger.isShort, waiting)
+    this.#deps.hosting.advertise({ memory })
     const outdated = this.#ledger.outdated()
     const vms = this.#vms.filter(({ id }) => outdated.includes(id))
     for (const node of new Set(vms.flatMap((vm) => this.#reachableHosts(vm)))) {

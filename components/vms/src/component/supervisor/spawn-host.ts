@@ -1,7 +1,8 @@
-/** Starts host processes, and listens for the lease releases that their guards send. */
+/** Starts and ends host processes, and listens for the lease releases that their guards send. */
 import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { chmod, open, rename, rm } from 'node:fs/promises'
-import { createServer, type Server } from 'node:net'
+import { createServer } from 'node:net'
 import { dirname } from 'node:path'
 import { makeFolders } from '@mycelium/disk'
 import { takeMessages } from '../../host-protocol/short-messages.ts'
@@ -13,6 +14,8 @@ import { takeMessages } from '../../host-protocol/short-messages.ts'
 const YOUNG_HEAP = '--max-semi-space-size=4'
 /** V8's own collections of a quiet heap would cost a fifth of an idle host's CPU time. */
 const NO_REDUCER = '--no-memory-reducer'
+/** How long a host process that is bound to its daemon has to exit before it is killed. */
+const STOP_MS_MAX = 5_000
 
 export interface SpawnInit {
   readonly vm: string
@@ -49,6 +52,19 @@ export async function spawnHost(init: SpawnInit): Promise<ChildProcess> {
   return child
 }
 
+/** Asks a host process to end its guest and waits. Kills it after a timeout. */
+export async function endChild(child: ChildProcess): Promise<void> {
+  const ended = once(child, 'exit')
+  child.kill('SIGTERM')
+  const late = setTimeout(() => child.kill('SIGKILL'), STOP_MS_MAX)
+  await ended
+  clearTimeout(late)
+}
+
+export function isAlive(child: ChildProcess | undefined): boolean {
+  return child?.pid !== undefined && child.exitCode === null && child.signalCode === null
+}
+
 /**
  * Listens on the socket where this machine's guards release the leases of dead host processes. Each
  * connection carries one message.
@@ -60,21 +76,12 @@ export async function listenForReleases(
   const server = createServer()
   const sockets = takeMessages(server, giveBack)
   await rm(path, { force: true }) // left by a daemon that was killed
-  await listen(server, path)
+  await new Promise<void>((resolve, reject) => server.once('error', reject).listen(path, resolve))
   await chmod(path, 0o600)
   return {
     [Symbol.asyncDispose]: async () => {
       for (const socket of sockets) socket.destroy()
-      await new Promise<void>((resolve) => {
-        server.close(() => resolve())
-      })
+      await new Promise((resolve) => server.close(resolve))
     },
   }
-}
-
-async function listen(server: Server, path: string): Promise<void> {
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject)
-    server.listen(path, resolve)
-  })
 }

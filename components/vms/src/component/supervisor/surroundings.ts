@@ -5,44 +5,50 @@ import { NodeVersions } from '../../core/supervisor/node-versions.ts'
 import { isElastic, leastGrant } from '../../core/memory/vm-memory.ts'
 import type { VmDefinition } from '../definition.ts'
 import type { Surroundings } from '../../host-protocol/host-wire.ts'
-import { mayLogBlocks } from '../placement/new-formats.ts'
+import type { NewFormats } from '../placement/new-formats.ts'
 import type { VmManagerDeps } from '../context.ts'
 import type { KnownNodes } from '../placement/known-nodes.ts'
+
+interface Parts {
+  readonly nodes: KnownNodes
+  readonly formats: Pick<NewFormats, 'mayLogBlocks'>
+}
 
 /** Finds what host processes must know about the other nodes. */
 export class SurroundingsSurvey {
   readonly #deps: VmManagerDeps
-  readonly #nodes: KnownNodes
+  readonly #parts: Parts
   readonly #versions = new NodeVersions()
   #knownVoters: readonly NodeId[] = []
 
-  constructor(deps: VmManagerDeps, nodes: KnownNodes) {
+  constructor(deps: VmManagerDeps, parts: Parts) {
     this.#deps = deps
-    this.#nodes = nodes
+    this.#parts = parts
   }
 
-  /** Collects what the surroundings of all VMs have in common, which is the costly part. */
-  take(): (definition: VmDefinition) => Surroundings {
+  /** Returns each VM with its surroundings. What they share is costly, and is collected once. */
+  collect(vms: readonly VmDefinition[]): [VmDefinition, Surroundings][] {
+    if (vms.length === 0) return []
+    const { nodes, formats } = this.#parts
     const { links, mesh, membership, directory } = this.#deps
     const { authorities = [] } = membership.status().network ?? {}
-    const voters = this.#nodes.voters
+    const voters = nodes.voters
     if (voters.length > 0) this.#knownVoters = voters
     const keepers = chooseLeaseServers({
       known: this.#knownVoters,
       announced: mesh?.voters() ?? [],
-      authorities: this.#nodes.authorities,
+      authorities: nodes.authorities,
     })
     const common = {
       ...links.hosts,
       members: [...links.standings],
       keepers: [...keepers],
-      mayLogBlocks: mayLogBlocks(this.#deps),
+      mayLogBlocks: formats.mayLogBlocks,
+      rendezvous: [...(links.rendezvous ?? [])],
     }
-    const rendezvous = [...(links.rendezvous ?? [])]
     const isConnected = (node: NodeId) => node !== membership.node && isReachable(this.#deps, node)
-    return ({ hosts, gateways, maxDelayMs, ...vm }) => ({
+    const forVm = ({ hosts, gateways, maxDelayMs, ...vm }: VmDefinition): Surroundings => ({
       ...common,
-      rendezvous,
       hasQueue: true,
       daemonPid: process.pid,
       ...(isElastic(vm) && { bootMebibytes: leastGrant(vm) }),
@@ -54,5 +60,6 @@ export class SurroundingsSurvey {
       gateways: [...gateways],
       areHostsAsked: this.#versions.areNew([...authorities, ...hosts], directory),
     })
+    return vms.map((vm) => [vm, forVm(vm)])
   }
 }

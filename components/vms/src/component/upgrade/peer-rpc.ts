@@ -3,9 +3,8 @@ import { PeerRequest, type PeerRequestDeps } from '@mycelium/component/peers'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import * as z from 'zod'
 import { vmName } from '@mycelium/lan'
-import { standbysIn } from '../describe/describe-vm.ts'
 import type { LocalHosts } from '../supervisor/local-hosts.ts'
-import type { VmView } from '../leases/vm-view.ts'
+import { standbysIn, type VmView } from '../leases/vm-view.ts'
 import { runsReplacedFiles } from '../../replaced-files.ts'
 
 const request = z.object({

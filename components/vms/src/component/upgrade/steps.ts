@@ -4,7 +4,7 @@ import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { planRenewal, type RenewalStep } from '../../core/plan-renewal.ts'
 import { REFUSAL_CHARS_MAX, type VmDefinition } from '../definition.ts'
-import { vmMigrate } from '../handlers/lifecycle.ts'
+import { vmMigrate } from '../handlers/migrate.ts'
 import { setHosts } from '../moves/set-hosts.ts'
 import { findLateHost, type RenewalDeps, surveyVm } from './survey.ts'
 

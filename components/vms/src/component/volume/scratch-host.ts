@@ -1,7 +1,7 @@
 /** Keeps an interrupted change from `restart` from booting the VM without its scratch disk. */
 import { NotReadyError } from '@mycelium/component'
 import type { VmDefinition } from '../definition.ts'
-import type { VmManager } from '../vm-manager.ts'
+import type { Placement } from '../placement/placement.ts'
 
 /** Returns true while an attempt is in progress whose volumes only the first host has. */
 export function needsScratchHost({ survive, conversion }: VmDefinition): boolean {
@@ -9,7 +9,7 @@ export function needsScratchHost({ survive, conversion }: VmDefinition): boolean
 }
 
 /** @throws {NotReadyError} if the VM needs its first host, and that is unreachable */
-export async function checkScratchHost({ placement }: VmManager, vm: VmDefinition): Promise<void> {
+export async function checkScratchHost(placement: Placement, vm: VmDefinition): Promise<void> {
   if (!needsScratchHost(vm)) return
   const reached = await placement.hosts(vm)
   if (!reached.some(({ node }) => node === vm.hosts[0])) throw scratchHostAway(vm)

@@ -27,7 +27,7 @@ export interface ServeDiskDeps {
   readonly volumes: Pick<Volumes, 'attach'>
   readonly logger: Logger
   /** Follows the counters of a VM's volume until the result is disposed of. */
-  readonly followVolume?: (vm: string, writes: VolumeWrites) => Disposable
+  readonly followVolume?: ((vm: string, writes: VolumeWrites) => Disposable) | undefined
 }
 
 /** Serves a VM's volume to its host process for as long as the channel lasts. Never rejects. */

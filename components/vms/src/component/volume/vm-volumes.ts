@@ -6,7 +6,7 @@ import type { AbortOptions } from '@mycelium/interface'
 import type { FillDisk, Volumes, VolumeView } from '@mycelium/storage/component'
 import { diskBytesOf } from '../../core/disks/disk-growth.ts'
 import { type VmDefinition, volumeNameOf } from '../definition.ts'
-import { diskContentOf } from '../own-loader/plan.ts'
+import { diskContentOf } from '../images/boot-files.ts'
 import type { VmStore } from '../store.ts'
 
 /**

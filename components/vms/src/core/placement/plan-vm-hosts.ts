@@ -1,7 +1,7 @@
 import { compareVerdicts, type RuleVerdict } from '@mycelium/component/core'
 import type { NodeId } from '@mycelium/interface'
 import { type GuestSize, type HostRole, memoryFor } from '../memory/vm-memory.ts'
-import { confiningSite, orderBySite, type Siting } from './vm-sites.ts'
+import { requiredSite, orderBySite, type Siting } from './vm-sites.ts'
 
 /** The most nodes that are listed in a message about insufficient memory. */
 const NAMED_MAX = 5
@@ -145,7 +145,7 @@ export function mayJoin(
   { backups, candidates }: Pick<VmHostsPlan, 'backups' | 'candidates'>,
 ): (candidate: HostCandidate) => boolean {
   const excluded = candidates.filter((one) => !one.unmet && whyNotNew(one) !== undefined)
-  const site = confiningSite(guest, backups + 1, excluded)
+  const site = requiredSite(guest, backups + 1, excluded)
   return ({ siting }) => site === undefined || siting?.site === site
 }
 

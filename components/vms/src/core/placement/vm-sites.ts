@@ -13,6 +13,7 @@ export interface Siting {
   readonly sites: Sites
 }
 
+/** What this file needs to know of a candidate host. */
 interface SitedHost {
   readonly node: NodeId
   readonly siting?: Siting | undefined
@@ -25,7 +26,11 @@ interface SitedVm extends Pick<GuestSize, 'survive'> {
   readonly tuning?: { readonly selection?: string } | undefined
 }
 
-/** A memory standby delays every response, so the network's setting alone does not move it away. */
+/**
+ * Returns whether a VM's hosts stay in one site or are spread. The VM's own rule decides first. A
+ * network that is set to survive the loss of a site spreads the others, except those whose memory
+ * is replicated: a distant standby would delay each of their responses.
+ */
 export function sitePolicyOf(
   { rules, tuning, survive = 'memory' }: SitedVm,
   { isLossSurvived }: Pick<Sites, 'isLossSurvived'>,
@@ -36,25 +41,31 @@ export function sitePolicyOf(
 }
 
 /**
- * Orders nodes as further hosts of a VM: by site, and then by how few share their trust domain.
+ * Returns a comparator of candidates for a further host of a VM, the best first. A spread VM
+ * prefers the sites with the fewest of its hosts, and any other the site of its guest. Ties go to
+ * the trust domain with the fewest of its hosts.
  *
- * @param peers - its other hosts, that of the guest first
+ * @param chosen - the hosts that the VM already has. The first one runs the guest.
  */
 export function orderBySite(
-  peers: readonly SitedHost[],
+  chosen: readonly SitedHost[],
 ): (one: SitedHost, other: SitedHost) => number {
-  const costOf = ({ siting }: SitedHost): number => {
+  const guestSite = chosen[0]?.siting?.site
+  const sitePenalty = ({ siting }: SitedHost): number => {
     if (siting?.policy === 'spread')
-      return peers.filter((peer) => peer.siting?.site === siting.site).length
-    const home = peers[0]?.siting?.site
-    return Number(home !== undefined && home !== siting?.site)
+      return chosen.filter((host) => host.siting?.site === siting.site).length
+    return Number(guestSite !== undefined && guestSite !== siting?.site)
   }
-  const sharing = ({ domain }: SitedHost): number =>
-    domain === undefined ? 0 : peers.filter((peer) => peer.domain === domain).length
-  return (one, other) => costOf(one) - costOf(other) || sharing(one) - sharing(other)
+  const domainPenalty = ({ domain }: SitedHost): number =>
+    domain === undefined ? 0 : chosen.filter((host) => host.domain === domain).length
+  return (one, other) =>
+    sitePenalty(one) - sitePenalty(other) || domainPenalty(one) - domainPenalty(other)
 }
 
-/** Says what hosts in several sites cost the guest, which runs on the first of them. */
+/**
+ * Returns a sentence on the delay that distant standbys add, or undefined if they add none. The
+ * first of `hosts` runs the guest.
+ */
 export function siteDelayOf(
   { survive = 'memory', hosts }: Pick<GuestSize, 'survive'> & { readonly hosts: readonly string[] },
   known: readonly SitedHost[],
@@ -65,19 +76,19 @@ export function siteDelayOf(
 }
 
 /**
- * Returns the site that the standbys must not leave, if there is one. They leave it only if it has
- * too few machines for them, and not because one of those is down or full.
+ * Returns the site in which the standbys must be, or undefined if they may be anywhere. They may
+ * leave the guest's site if it has too few machines, but not because one of those is down or full.
  *
- * @param guest - the host of the guest
- * @param excluded - the nodes that meet the VM's `require`, and can never host it
+ * @param hostsWanted - the number of standbys, plus one for the guest
+ * @param excluded - the nodes that meet the VM's `require`, but can never host it
  */
-export function confiningSite(
-  guest: SitedHost | undefined,
-  wanted: number,
+export function requiredSite(
+  guestHost: SitedHost | undefined,
+  hostsWanted: number,
   excluded: readonly SitedHost[],
 ): string | undefined {
-  if (guest?.siting?.policy !== 'one') return undefined
-  const { site, hostCount } = guest.siting
-  const unusable = excluded.filter((one) => one !== guest && one.siting?.site === site)
-  return hostCount - unusable.length >= wanted ? site : undefined
+  if (guestHost?.siting?.policy !== 'one') return undefined
+  const { site, hostCount } = guestHost.siting
+  const unusable = excluded.filter((one) => one !== guestHost && one.siting?.site === site)
+  return hostCount - unusable.length >= hostsWanted ? site : undefined
 }

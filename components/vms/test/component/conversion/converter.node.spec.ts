@@ -160,9 +160,9 @@ class Site {
         isReadByAll: () => this.isReadByAll,
       },
       images: { findSystem: () => ({ ref: { name: 'compose', digest: 'e'.repeat(64) } }) },
-      findHosts: hosts,
+      nodes: { findHosts: hosts },
       ensureImage: unused,
-      withNewDevices: (vm: VmDefinition) => vm,
+      formats: { withNewDevices: (vm: VmDefinition) => vm },
     } as unknown as VmManager
   }
 
@@ -286,10 +286,12 @@ it('restarts once for new devices, when a newer system is asked for', async () =
   const { image, shape = 0 } = await site.vm()
   Object.assign(site.vms, {
     images: { findSystem: () => ({ ref: image }) },
-    withNewDevices: (vm: VmDefinition) => ({
-      ...vm,
-      hardware: { ...vm.hardware, deviceVersion: 2 },
-    }),
+    formats: {
+      withNewDevices: (vm: VmDefinition) => ({
+        ...vm,
+        hardware: { ...vm.hardware, deviceVersion: 2 },
+      }),
+    },
   })
   expect(await site.change({ ports: [] })).toMatchObject({ isRestarted: false })
   expect(await site.change({ renewSystem: true })).toMatchObject({ isRestarted: true })
@@ -304,7 +306,7 @@ it('gives a guessed size a ceiling in each mode, and restarts only to gain one',
   const withNewDevices = (vm: VmDefinition): VmDefinition =>
     withColdCeiling({ ...vm, hardware: { ...hardware!, deviceVersion: 2 } }, true)
   const images = { findSystem: () => ({ ref: image }) }
-  Object.assign(site.vms, { images, withNewDevices, mayHaveCeilings: true })
+  Object.assign(site.vms, { images, formats: { withNewDevices, mayHaveColdCeilings: true } })
   const after = async (input: Parameters<typeof site.change>[0]): Promise<unknown[]> => {
     const { isRestarted } = await site.change(input)
     return [isRestarted, (await site.vm()).hasColdCeiling]

@@ -35,6 +35,7 @@ const vms = {
       active = undefined
     },
   },
+  formats: {},
   survey: { isEnded: () => isEnded() },
   placement: {
     hosts: () => [],
@@ -97,7 +98,11 @@ it.for([undefined, 512])(
     const host = { node: 'b', freeMebibytes: 2_000 - (keptMebibytes ?? 0), keptMebibytes }
     const load = { cores: 2, memoryMebibytes: 2_000, usedMebibytes: 1_500, guests: [] }
     const placement = { ...vms.placement, isReadByAll: () => true }
-    const loaded = { ...(vms as object), placement, findHosts: () => [withLoad(host, load)] }
+    const loaded = {
+      ...(vms as object),
+      placement,
+      nodes: { findHosts: () => [withLoad(host, load)] },
+    }
     const crowdedBy = async (memoryMebibytes: number) => {
       const asked = { name: 'db', image: 'redis', memoryMebibytes, fits: true }
       return (await vmPlan(loaded as never, VM_COMMANDS['vm.plan'].input.parse(asked), {})).crowded

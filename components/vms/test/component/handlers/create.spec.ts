@@ -24,7 +24,8 @@ it('refuses a VM for which there is no room before it builds the image', async (
     leases: { view: () => ({}) },
     definitions: { find: () => {} },
     images: { findMade: () => {}, find: () => Promise.reject(new Error('it builds the image')) },
-    findHosts: () => [],
+    nodes: { findHosts: () => [] },
+    formats: {},
   }
   const input = VM_COMMANDS['vm.create'].input.parse({ name: 'db', image: 'redis', network: false })
   await expect(vmCreate(vms as never, input, {})).rejects.toThrow('no reachable node can host')
@@ -48,7 +49,8 @@ it('gives the last room of a host to only one of the VMs that are created at onc
     group.states.map(async (state, at) => {
       await using definitions = new VmStore({ clock, state, network, signer, logger: console })
       const vms = {
-        ...{ definitions, findHosts, withNewDevices: same, userData: { sealed: same } },
+        ...{ definitions, nodes: { findHosts }, formats: { withNewDevices: same } },
+        ...{ userData: { sealed: same } },
         leases: { view: () => ({ view: { epoch: 0n } }) },
         placement: { isReadByAll: () => true, checkReaders: () => {} },
       }

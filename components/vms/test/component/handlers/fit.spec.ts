@@ -18,7 +18,8 @@ it.for([
 ] as const)(
   'Windows 11 with %s, current nodes %s and the hosts %j lacks %j',
   async ([firmware, mayHaveExtras, reasons, lacking]) => {
-    const vms = { placement, mayHaveExtras, findHosts: () => reasons.map((unfit) => ({ unfit })) }
+    const nodes = { findHosts: () => reasons.map((unfit) => ({ unfit })) }
+    const vms = { placement, nodes, formats: { mayHaveExtras } }
     const kernelArguments = ownLoaderArguments({ firmware, medium: 'cdrom' })
     const image = { ref: someVm().image, kernelArguments, memoryMebibytesMin: 0 }
     const unmet = await unmetOfNew(vms as never, WINDOWS, {

@@ -4,13 +4,10 @@ import type { NodeId } from '@mycelium/interface'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { VmDefinition } from '../../../src/component/definition.ts'
 import type { KnownHost } from '../../../src/component/placement/fit-hosts.ts'
-import {
-  describeNow,
-  vmFailover,
-  vmMigrate,
-  vmProtect,
-  vmStart,
-} from '../../../src/component/handlers/lifecycle.ts'
+import { vmStart } from '../../../src/component/handlers/lifecycle.ts'
+import { describeNow } from '../../../src/component/describe/describe-now.ts'
+import { vmFailover, vmMigrate } from '../../../src/component/handlers/migrate.ts'
+import { vmProtect } from '../../../src/component/handlers/protect.ts'
 import type { VmView } from '../../../src/component/leases/vm-view.ts'
 import type { VmManager } from '../../../src/component/vm-manager.ts'
 import { someVm } from '../../some-vm.ts'
@@ -31,7 +28,8 @@ let silent: NodeId[]
 
 const vms = {
   voterCount: 3,
-  findHosts: () => candidates,
+  nodes: { findHosts: () => candidates },
+  formats: {},
   definitions: {
     find: () => vm,
     get: () => vm,

@@ -13,6 +13,6 @@ it.each([
 ])('a VM started while its hosts are unreachable %s', async (_, reached, disk, hosts) => {
   const known = reached.map((node) => ({ node, abilities, cores: 1, vms: 0, rivals: 0 }))
   const placement = { hosts: () => known, withDrains: () => ({}) }
-  const vms = { placement, volumes: { show: () => disk } }
+  const vms = { placement, formats: {}, volumes: { show: () => disk } }
   expect(await planBoot(vms as unknown as VmManager, someVm())).toMatchObject({ hosts })
 })

@@ -6,7 +6,7 @@ import type { HostState } from '../../../src/host-protocol/host-wire.ts'
 import { VM_COMMANDS } from '../../../src/component/commands.ts'
 import type { VmDefinition } from '../../../src/component/definition.ts'
 import { vmPlan } from '../../../src/component/handlers/create.ts'
-import { describeNow } from '../../../src/component/handlers/lifecycle.ts'
+import { describeNow } from '../../../src/component/describe/describe-now.ts'
 import { DelayReports } from '../../../src/component/offer/delay-reports.ts'
 import { surveyVms } from '../../../src/component/describe/verdict.ts'
 import { detailsOf } from '../../../src/component/offer/abilities.ts'
@@ -46,7 +46,8 @@ function networkOf(a: object, b: object = {}, vm: VmDefinition = someVm(), rttMs
   return {
     ...{ placement, voterCount: 3, definitions: { all: [vm] }, untilKnown: () => {} },
     ...{ images: { findMade: () => Promise.resolve() }, volumes: { show: () => {} } },
-    findHosts: placement.hosts.bind(placement),
+    nodes: { findHosts: placement.hosts.bind(placement) },
+    formats: {},
     leases: { view: () => ({ active: 'a', view: { epoch: 1n }, record }) },
   } as unknown as VmManager
 }

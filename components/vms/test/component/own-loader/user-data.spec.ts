@@ -6,6 +6,7 @@ import { createVirtualClock } from '@mycelium/simulator'
 import { expect, it, onTestFinished } from 'vitest'
 import { vmComponents } from '../../../src/component/component.ts'
 import { UserData } from '../../../src/component/own-loader/user-data.ts'
+import { NewFormats } from '../../../src/component/placement/new-formats.ts'
 import { templateOf } from '../../../src/component/template.ts'
 import { VmStore } from '../../../src/component/store.ts'
 import { someVm } from '../../some-vm.ts'
@@ -30,13 +31,18 @@ async function start() {
     await network.add('light'),
   ]
   const old = { reached: true, away: [] as NodeId[] }
-  const placement = { isReadByAll: () => !old.reached, unknownToRead: () => old.away }
+  const placement = {
+    isReadByAll: () => !old.reached,
+    unknownToRead: () => old.away,
+    haveOffloads: () => true,
+  }
   const partsOf = async (node: TestNode) => {
     const context = await node.contextWith<StateService>(['state'])
     const store = new VmStore(context)
     onTestFinished(() => store[Symbol.asyncDispose]())
     const { signal: stopped } = new AbortController()
-    const userData = new UserData({ ...context, placement, definitions: () => store, stopped })
+    const formats = new NewFormats({ ...context, network: 'garden' }, placement)
+    const userData = new UserData({ ...context, formats, definitions: () => store, stopped })
     return { id: context.membership.node, node, store, userData, state: context.state }
   }
   const parts = {

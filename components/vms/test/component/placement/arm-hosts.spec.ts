@@ -120,7 +120,7 @@ describe('a new VM', () => {
 
 describe('an existing VM', () => {
   const boot = async (vm: VmDefinition, hosts: Record<string, HostAbilities>) => {
-    const vms = { placement: placementOf(hosts) } as VmManager
+    const vms = { placement: placementOf(hosts), formats: {} } as VmManager
     return { ...vm, ...(await planBoot(vms, vm)) }
   }
 

@@ -47,7 +47,12 @@ function networkOf(hosts: Hosts): VmManager {
     activeOf: () => undefined,
   } as unknown as PlacementDeps)
   const images = { findMade: () => Promise.resolve() }
-  return { placement, images, findHosts: placement.hosts.bind(placement) } as unknown as VmManager
+  return {
+    placement,
+    images,
+    nodes: { findHosts: placement.hosts.bind(placement) },
+    formats: {},
+  } as unknown as VmManager
 }
 
 async function create(hosts: Hosts, more: Partial<VmDefinition> = { survive: 'disk' }) {

@@ -15,7 +15,7 @@ import {
 import { planBoot } from '../../../src/component/handlers/plan-boot.ts'
 import { detailsOf, readerDetails } from '../../../src/component/offer/abilities.ts'
 import type { VmManager } from '../../../src/component/vm-manager.ts'
-import { planLanMac, withNewDevices } from '../../../src/component/placement/new-formats.ts'
+import { NewFormats } from '../../../src/component/placement/new-formats.ts'
 import { Placement, type PlacementDeps } from '../../../src/component/placement/placement.ts'
 import { someVm } from '../../some-vm.ts'
 
@@ -55,18 +55,18 @@ async function start() {
   const nodes = { first, second, spare, gateway }
   /** The nodes that will always read the later formats. */
   const readers = new Set(offers.keys())
-  const depsOf = (version = context.version) => {
+  const formatsOf = (version = context.version) => {
     const [formats] = offersOfFormats({ 'vm-cold-ceiling': 1 })
     const offersOf = () => [...readers].map((node) => ({ ...formats, node }))
     const directory = { node: () => ({ version }), offersOf } as unknown as SharedState['directory']
     const all = Object.values(nodes).map((node) => ({ node }))
     const members = (() => all) as unknown as typeof context.members
-    return { ...context, placement, directory, members }
+    return new NewFormats({ ...context, directory, members, network: 'garden' }, placement)
   }
   const renew = (version?: string, changes: Partial<VmDefinition> = {}) =>
-    withNewDevices(depsOf(version), Object.assign(vm, changes))
+    formatsOf(version).withNewDevices(Object.assign(vm, changes))
   const lanMacOf = (name: string, version?: string) =>
-    planLanMac({ ...depsOf(version), network: 'garden' }, { ...vm, name })
+    formatsOf(version).planLanMac({ ...vm, name })
   return { nodes, offers, readers, placement, vm, renew, lanMacOf }
 }
 
@@ -143,7 +143,7 @@ it('a host that would ignore the ceiling of a cold guest is unfit for it', async
 
 it('a boot keeps new devices, unless that would cost a host', async () => {
   const { nodes, offers, placement, renew } = await start()
-  const [vms, vm] = [{ placement } as VmManager, renew()]
+  const [vms, vm] = [{ placement, formats: {} } as VmManager, renew()]
   expect(await planBoot(vms, vm)).toMatchObject({ version: 11, hardware: { deviceVersion: 2 } })
   const kvm = { maker: 'GenuineIntel', features: [] }
   for (const node of vm.hosts) offers.set(node, detailsOf({ ...X86, kvm, hasOffloads: true }))

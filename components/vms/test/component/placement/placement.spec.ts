@@ -11,7 +11,7 @@ import { type CommandInput, VM_COMMANDS } from '../../../src/component/commands.
 import { vmPlan } from '../../../src/component/handlers/create.ts'
 import { planBoot } from '../../../src/component/handlers/plan-boot.ts'
 import { Placement, type PlacementDeps } from '../../../src/component/placement/placement.ts'
-import { vmMigrate } from '../../../src/component/handlers/lifecycle.ts'
+import { vmMigrate } from '../../../src/component/handlers/migrate.ts'
 import type { VmManager } from '../../../src/component/vm-manager.ts'
 import { someVm } from '../../some-vm.ts'
 
@@ -37,7 +37,8 @@ function nodesOf(
   } as unknown as PlacementDeps)
   return {
     placement,
-    findHosts: placement.hosts.bind(placement),
+    nodes: { findHosts: placement.hosts.bind(placement) },
+    formats: {},
     images: { findMade: () => Promise.resolve() },
     definitions: { find: () => someVm({ hosts: ['x', 'y'] as NodeId[] }) },
     leases: { view: () => ({ active: 'x' }) },

@@ -12,7 +12,7 @@ import {
   withVersion,
 } from '../../../src/component/definition.ts'
 import { vmPlan } from '../../../src/component/handlers/create.ts'
-import { vmMigrate } from '../../../src/component/handlers/lifecycle.ts'
+import { vmMigrate } from '../../../src/component/handlers/migrate.ts'
 import { planBoot } from '../../../src/component/handlers/plan-boot.ts'
 import { Placement, type PlacementDeps } from '../../../src/component/placement/placement.ts'
 import { templateOf } from '../../../src/component/template.ts'
@@ -49,7 +49,8 @@ function nodesOf(
   } as unknown as PlacementDeps)
   return {
     placement,
-    findHosts: placement.hosts.bind(placement),
+    nodes: { findHosts: placement.hosts.bind(placement) },
+    formats: {},
     images: { findMade: () => Promise.resolve() },
     definitions: { find: () => vm },
     leases: { view: () => ({ active: vm.hosts[0] }) },

@@ -53,7 +53,8 @@ async function planNew(wishes: object, { details = {}, others = [OTHER], image =
   const placement = placementOf({ others, details: own })
   const vms = {
     placement,
-    findHosts: placement.hosts.bind(placement),
+    nodes: { findHosts: placement.hosts.bind(placement) },
+    formats: {},
     images: { findMade: async () => ({ kernelArguments: '', memoryMebibytesMin: 0, ...image }) },
     definitions: { find: () => undefined },
   } as unknown as VmManager

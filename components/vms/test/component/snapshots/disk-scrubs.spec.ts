@@ -17,7 +17,7 @@ async function scrubAgainst(active: string, handle: CallHandler): Promise<unknow
   const vms = {
     definitions: { find: async () => vm, get: () => vm },
     leases: { view: async () => ({ active }) },
-    openSnapshotChannel: async () => opener,
+    hosts: { open: async () => opener },
   }
   const deps = {
     ...{ vms, self: SELF, clock: createSystemClock(), stopped: new AbortController().signal },

@@ -13,6 +13,7 @@ import {
   type Surroundings,
 } from '../../../src/host-protocol/host-wire.ts'
 import { machineOf } from '../../../src/host-process/guest-role.ts'
+import { NewFormats } from '../../../src/component/placement/new-formats.ts'
 import { SurroundingsSurvey } from '../../../src/component/supervisor/surroundings.ts'
 import { diskOf } from '../../../src/component/disks/disk-folders.ts'
 import { setupOf } from '../../../src/component/supervisor/host-setup.ts'
@@ -46,10 +47,10 @@ function surroundingsWith(readers: readonly NodeId[]): Surroundings {
     membership: { node: self, status: () => ({}) },
     fabric: { peers: [] },
   }
-  const survey = new SurroundingsSurvey(deps as never, { voters: [], authorities: [] } as never)
-  const told = decodeToHost(
-    encodeControl({ type: 'surroundings', surroundings: survey.take()(vm) }),
-  )
+  const nodes = { voters: [], authorities: [] } as never
+  const formats = new NewFormats(deps as never, {} as never)
+  const [found] = new SurroundingsSurvey(deps as never, { nodes, formats }).collect([vm])
+  const told = decodeToHost(encodeControl({ type: 'surroundings', surroundings: found![1] }))
   return (told as { surroundings: Surroundings }).surroundings
 }
 

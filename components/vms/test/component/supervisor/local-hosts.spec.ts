@@ -131,7 +131,7 @@ it('starts only a few hosts at once, and the next ones when those take too long'
   const starting: string[] = []
   hasEnded = (vm) => new Promise(() => void starting.push(vm))
   const wantAll = (): void => {
-    for (const name of ['a', 'b', 'c', 'd', 'e']) hosts.want({ ...db, name }, surroundings)
+    for (const name of ['a', 'b', 'c', 'd', 'e']) hosts.ensure({ ...db, name }, surroundings)
   }
   wantAll()
   await vi.waitUntil(() => starting.length >= 2)
@@ -165,7 +165,7 @@ it.for([
   const channel = come(controlPurpose('db'))
   await channel.send(encodeControl({ type: 'hello', pid: 7, publicKey: PEM, followsStalls }))
   await vi.waitFor(() => expect(hosts.get('db')?.pid).toBe(7))
-  hosts.want({ ...db, ...(survive && { survive }) }, surroundings)
+  hosts.ensure({ ...db, ...(survive && { survive }) }, surroundings)
   stalled({ cause, ms: 700 } as Stall)
   hosts.get('db')?.end()
   const told: ToHost[] = []
@@ -181,15 +181,15 @@ it('a host that connects is set up once, gets updates, and is told to exit', asy
   const tell = async (message: FromHost): Promise<void> => channel.send(encodeControl(message))
   await tell({ type: 'hello', pid: 7, publicKey: PEM })
   await vi.waitFor(() => expect(hosts.get('db')?.pid).toBe(7))
-  hosts.want(db, surroundings)
-  hosts.want(db, surroundings)
+  hosts.ensure(db, surroundings)
+  hosts.ensure(db, surroundings)
   expect(await next(messages)).toEqual({ type: 'surroundings', surroundings })
   const disk = { folder: '/disks/db-0123456789abcdef', sizeBytes: 8_192, imagePath: '/image' }
   const { hardware } = db
   const ttlMs = db.ttlMs + 1 // A slow witness requires a longer lease.
   const setup = { self: SELF, ttlMs, isFirst: true, disk, kernelPath: '/kernel', hardware }
   expect(await next(messages)).toMatchObject({ type: 'setup', setup })
-  hosts.want(db, { ...surroundings, peers: [] })
+  hosts.ensure(db, { ...surroundings, peers: [] })
   expect(await next(messages)).toMatchObject({ surroundings: { peers: [] } })
   const asked = askOther(Buffer.from('\x02dbwho?'))
   const question = await next(messages)
@@ -210,12 +210,12 @@ it('a host that connects is set up once, gets updates, and is told to exit', asy
   await tell({ type: 'verified', id, result })
   expect(await verified).toEqual(result)
   const order = { epoch: '7' }
-  hosts.want({ ...db, failover: order }, { ...surroundings, peers: [] })
+  hosts.ensure({ ...db, failover: order }, { ...surroundings, peers: [] })
   expect(await next(messages)).toEqual({ type: 'fail', ...order })
-  hosts.unwant('db', 'guest')
+  hosts.end('db', 'guest')
   expect(await next(messages)).toEqual({ type: 'end', what: 'guest' })
   await channel.close()
-  await vi.waitFor(() => expect(hosts.vms).toEqual([]))
+  await vi.waitFor(() => expect([...hosts.byVm.keys()]).toEqual([]))
 })
 
 it('reports what the next pass must act on, and is settled only in between', async () => {
@@ -226,7 +226,7 @@ it('reports what the next pass must act on, and is settled only in between', asy
   }
   await channel.send(encodeControl({ type: 'hello', pid: 7, publicKey: PEM }))
   await vi.waitFor(() => expect(changeCount).toBe(1))
-  hosts.want(db, surroundings)
+  hosts.ensure(db, surroundings)
   expect(hosts.isSettled).toBe(false)
   await report({ role: 'active', text: 'runs it', lagMs: 1 })
   await report({ role: 'active', text: 'runs it', lagMs: 2 })
@@ -244,7 +244,7 @@ it('a host gets a currently valid certificate after each clock correction', asyn
   await vi.waitFor(() => expect(hosts.get('db')?.pid).toBe(7))
   for (const days of [0, -8, 30]) {
     unixMs += days * 86_400_000
-    hosts.want(db, surroundings)
+    hosts.ensure(db, surroundings)
     let message = await next(messages)
     while (message.type !== 'setup') message = await next(messages)
     const { validFromDate, validToDate } = new X509Certificate(message.setup.certificate)
@@ -261,8 +261,8 @@ it('warns once when a guest has no standby in sync, or its standbys fall behind'
     const message = { role: 'active', text: 'runs it', backupCount: standbysInSync, pace } as const
     await channel.send(encodeControl({ type: 'state', state: message }))
   }
-  await vi.waitFor(() => expect(hosts.vms).toEqual(['db']))
-  hosts.want(db, surroundings)
+  await vi.waitFor(() => expect([...hosts.byVm.keys()]).toEqual(['db']))
+  hosts.ensure(db, surroundings)
   for (const state of ['normal', 'degraded', 'degraded', 'normal'] as const) await runs(1, state)
   await runs(0, 'normal')
   const expected = ['its standbys do not keep up: degraded', 'it has no standby in sync']
@@ -271,8 +271,8 @@ it('warns once when a guest has no standby in sync, or its standbys fall behind'
 
 it('a guest that cannot run here is marked as refused, to prevent retries', async () => {
   const channel = come(controlPurpose('db'))
-  await vi.waitFor(() => expect(hosts.vms).toEqual(['db']))
-  hosts.want(db, surroundings)
+  await vi.waitFor(() => expect([...hosts.byVm.keys()]).toEqual(['db']))
+  hosts.ensure(db, surroundings)
   const state = { role: 'ended', text: 'ended', unfit: 'no such device' } as const
   await channel.send(encodeControl({ type: 'state', state }))
   await vi.waitFor(() => expect(refused.has(db)).toBe(true))
@@ -281,8 +281,8 @@ it('a guest that cannot run here is marked as refused, to prevent retries', asyn
 
 it('other nodes learn why a host fails to start, until it starts', async () => {
   const channel = come(controlPurpose('db'))
-  await vi.waitFor(() => expect(hosts.vms).toEqual(['db']))
-  hosts.want(db, surroundings)
+  await vi.waitFor(() => expect([...hosts.byVm.keys()]).toEqual(['db']))
+  hosts.ensure(db, surroundings)
   const state = { role: 'ended', text: 'no space left on device', hasFailed: true } as const
   await channel.send(encodeControl({ type: 'state', state }))
   await vi.waitFor(() => expect(refusalIn(failed.details, db, 'failed')).toBe(state.text))
@@ -295,17 +295,17 @@ it('a host is asked to migrate until it refuses, and the reason is reported once
   const channel = come(controlPurpose('db'))
   const messages = channel.receive()
   const move = { to: OTHER, epoch: '7', attempt: 'one' }
-  hosts.want({ ...db, move }, surroundings)
+  hosts.ensure({ ...db, move }, surroundings)
   await next(messages)
   expect(await next(messages)).toEqual({ type: 'move', ...move })
   const notMoved = { attempt: 'one', why: 'it writes too fast' }
   const state = { role: 'active', text: 'not moved', notMoved } as const
   await channel.send(encodeControl({ type: 'state', state }))
   await vi.waitFor(() => expect(hosts.get('db')?.state).toEqual(state))
-  hosts.want({ ...db, move }, surroundings)
-  hosts.want({ ...db, move: { ...move, refusal: notMoved.why } }, surroundings)
+  hosts.ensure({ ...db, move }, surroundings)
+  hosts.ensure({ ...db, move: { ...move, refusal: notMoved.why } }, surroundings)
   expect(refusals).toEqual([['db', 'one', 'it writes too fast']])
-  hosts.want({ ...db, move: { ...move, attempt: 'two' } }, surroundings)
+  hosts.ensure({ ...db, move: { ...move, attempt: 'two' } }, surroundings)
   expect(await next(messages)).toEqual({ type: 'move', ...move, attempt: 'two' })
 })
 
@@ -327,7 +327,7 @@ it.each([
   await channel.send(encodeControl({ type: 'hello', pid: 7, publicKey: PEM, release }))
   await vi.waitFor(() => expect(hosts.get('db')?.pid).toBe(7))
   const move = { to: OTHER, epoch: '7', attempt: 'one' }
-  hosts.want({ ...db, hosts: listed, move }, surroundings)
+  hosts.ensure({ ...db, hosts: listed, move }, surroundings)
   await next(messages)
   expect(await next(messages)).toEqual({ type: 'move', ...move, isStaying })
 })
@@ -349,7 +349,7 @@ it('the console and the takeover are forgotten when the guest has left a host', 
 it("a control channel with another VM's name or an unknown purpose is closed", () => {
   expect(come(controlPurpose('db'), { opener: hostSocketName('cache') }).state).toBe('closed')
   expect(come('vm/db/other/1').state).toBe('closed')
-  expect(hosts.vms).toEqual([])
+  expect([...hosts.byVm.keys()]).toEqual([])
 })
 
 it('a host holds leases in the name of its node', () => {
