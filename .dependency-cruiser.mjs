@@ -100,7 +100,7 @@ export default {
       {
         pathNot: [
           `${TOP}/$1/src/(?:core/|(?:constants|errors|wire)[.]ts$)`,
-          '^packages/interface/src/(?:index|arguments|errors|ipv4|tar)[.]ts$',
+          '^packages/interface/src/(?:index|arguments|bytes|errors|ipv4|tar)[.]ts$',
           `${TOP}/[^/]+/src/core[.]ts$`, // another package's cores
         ],
       },
@@ -130,7 +130,7 @@ export default {
         pathNot: [
           `${TOP}/$1/`,
           `${TOP}/[^/]+/src/(?:index|cli|core|disposal|events|testing)[.]ts$`,
-          '^packages/interface/src/(?:arguments|cpu-group|errors|ipv4|mirror|net|serial|streams|system|tar)[.]ts$',
+          '^packages/interface/src/(?:arguments|bytes|cpu-group|errors|ipv4|mirror|net|serial|streams|system|tar)[.]ts$',
           '^packages/identity/src/x509[.]ts$',
           '^packages/storage/src/engine[.]ts$',
           '^components/setup/src/firewall[.]ts$',

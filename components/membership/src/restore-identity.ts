@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import type { InputOf, NodeCommands, Paths } from '@mycelium/component'
 import { createFileStore, unpackIdentity } from '@mycelium/identity'
 import type { AbortOptions } from '@mycelium/interface'
+import { ignoring } from '@mycelium/interface/errors'
 
 /**
  * Restores an identity backup. It runs before the node is opened, which would create a new
@@ -18,7 +19,5 @@ export async function restoreIdentity(
   await unpackIdentity({ store }, { backup: packed, passphrase }, options)
   // The existing audit log was signed by another identity, so it is moved aside.
   const audit = join(dataFolder, 'audit')
-  await rename(audit, `${audit}-${Date.now()}`).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== 'ENOENT') throw error
-  })
+  await rename(audit, `${audit}-${Date.now()}`).catch(ignoring('ENOENT'))
 }

@@ -1,6 +1,6 @@
 /** Runs stock restic on a repository. Secrets reach it only through its environment. */
 import { spawn } from 'node:child_process'
-import { once } from 'node:events'
+import { addAbortListener, once } from 'node:events'
 import { resolve } from 'node:path'
 import type { AbortOptions } from '@mycelium/interface'
 import { parsePlaceUrl } from '@mycelium/places'
@@ -110,14 +110,13 @@ async function run(words: readonly string[], env: Variables, { signal }: AbortOp
     child.kill('SIGINT')
     timer = setTimeout(() => child.kill('SIGKILL'), CLEANUP_MS_MAX)
   }
-  signal?.addEventListener('abort', interrupt)
+  using _ = signal && addAbortListener(signal, interrupt)
   try {
     const [code, killedBy] = (await once(child, 'close')) as [number | null, string]
     signal?.throwIfAborted()
     return { ...tails, code: code ?? killedBy }
   } finally {
     clearTimeout(timer)
-    signal?.removeEventListener('abort', interrupt)
   }
 }
 

@@ -1,6 +1,8 @@
 import type { StreamPacer } from '@mycelium/endpoints'
-import type { Clock } from '@mycelium/interface'
-import { TokenBucket } from './core/token-bucket.ts'
+import { type Clock, TokenBucket } from '@mycelium/interface'
+
+/** How much unused time a bucket saves. More allows longer bursts; less loses time to timers. */
+const BURST_MS = 100
 
 /** Shares a rate between its users, who take turns in the order of their requests. */
 export class RateLimiter {
@@ -18,9 +20,11 @@ export class RateLimiter {
 
   setRate(perSecond: number | undefined): void {
     if (perSecond === undefined) this.#bucket = undefined
-    else if (this.#bucket === undefined)
-      this.#bucket = new TokenBucket(perSecond, this.#clock.now())
-    else this.#bucket.setRate(perSecond, this.#clock.now())
+    else {
+      const limit = { bytesPerSecond: perSecond, burstBytes: (perSecond / 1_000) * BURST_MS }
+      this.#bucket ??= new TokenBucket(limit)
+      this.#bucket.setLimit(limit, this.#clock.now())
+    }
     this.#schedule()
   }
 
@@ -48,7 +52,7 @@ export class RateLimiter {
   }
 
   #take(amount: number): boolean {
-    return this.#bucket?.take(amount, this.#clock.now()) ?? true
+    return this.#bucket?.borrow(amount, this.#clock.now()) ?? true
   }
 
   #schedule(): void {

@@ -1,5 +1,6 @@
 /** Runs the programs of Ceph and QEMU as one user of one cluster. */
 import { type ChildProcess, spawn } from 'node:child_process'
+import { addAbortListener } from 'node:events'
 import { rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import type { Readable } from 'node:stream'
@@ -106,16 +107,11 @@ export class CephClient {
       ...args,
       ...inPool,
     ])
-    const kill = (): void => void child.kill('SIGKILL')
-    signal.addEventListener('abort', kill)
-    try {
-      const [output, failure] = await Promise.all([text(child.stdout), ended])
-      signal.throwIfAborted()
-      if (failure) throw failure
-      return output
-    } finally {
-      signal.removeEventListener('abort', kill)
-    }
+    using _ = addAbortListener(signal, () => child.kill('SIGKILL'))
+    const [output, failure] = await Promise.all([text(child.stdout), ended])
+    signal.throwIfAborted()
+    if (failure) throw failure
+    return output
   }
 
   /** Runs a command that prints JSON. */

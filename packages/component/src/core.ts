@@ -95,7 +95,7 @@ export {
   type Wording,
   type Severity,
 } from './core/findings.ts'
-export { bytesText, renderDuration } from './core/units.ts'
+export { bytesText, renderDuration, type SizeStyle } from './core/units.ts'
 export { SHARED_FINDINGS } from './core/shared/findings.ts'
 export { type KnownSecret, summarizeSecrets } from './core/known-secrets.ts'
 export type { Quota, Usage } from './core/usage.ts'

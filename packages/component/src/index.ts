@@ -13,7 +13,7 @@ export {
   serveCalls,
 } from './toolkit/call-channel.ts'
 export type { Act, Action, AddCommand, CommandContext } from './cli/context.ts'
-export { isAnswering } from './client/answering.ts'
+export { isAnswering } from '@mycelium/interface/net'
 export { ask, askCommand, type AskOptions, type HttpAnswer } from './client/ask.ts'
 export { type Client, type ClientInit, clientOf, type Offline } from './client/client.ts'
 export {

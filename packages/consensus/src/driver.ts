@@ -3,6 +3,7 @@
  */
 import { areEqual, type Crypto } from '@mycelium/identity/core'
 import type { NodeId } from '@mycelium/interface'
+import { Alarm } from '@mycelium/interface/system'
 import type { ConsensusDeps, ConsensusInit, ConsensusStatus } from './consensus-types.ts'
 import { CONSENSUS_MESSAGE_BYTES, SNAPSHOT_BYTES, TURN_MESSAGES_MAX } from './constants.ts'
 import type { Effect, Instant, ReplicaConfig } from './core/effects.ts'
@@ -60,7 +61,7 @@ export class Driver {
   #serving: Promise<void> | undefined
   #turn: Promise<void> | undefined
   #isDue = false
-  #timer: { readonly at: number; readonly cancel: () => void } | undefined
+  readonly #alarm: Alarm
   #snapshotHeight = 0
   #bytesSinceSnapshot = 0
 
@@ -76,6 +77,7 @@ export class Driver {
     this.#platform = platform
     this.#listener = listener
     this.#genesis = genesis
+    this.#alarm = new Alarm(deps.clock, () => this.#wake())
     this.#config = { crypto, self, voteSigner: deps.votes.signer, viewMs }
     this.replica = new Replica(this.#config, new Ledger(crypto, genesis))
     this.history = new History(crypto, deps.votes, () => this.replica.ledger.roster)
@@ -110,7 +112,7 @@ export class Driver {
 
   async stop(): Promise<void> {
     this.#stopping.abort()
-    this.#timer?.cancel()
+    this.#alarm[Symbol.dispose]()
     this.#asking.clear()
     await Promise.all([this.#turn, this.#serving])
   }
@@ -187,7 +189,7 @@ export class Driver {
         records.push({ height: effect.height, data: encodeNote(effect.note) })
     }
     const snapshot = this.#snapshotAfter(records)
-    this.#setTimer()
+    this.#alarm.set(this.replica.nextDeadline())
     await (records.length > 0 ? votes.append(records) : undefined)
     if (this.#stopping.signal.aborted) return
     this.status = status
@@ -225,17 +227,6 @@ export class Driver {
   #send(to: readonly NodeId[], message: Message): void {
     const bytes = encodeMessage(message)
     for (const peer of to) this.#deps.transport.send(peer, bytes)
-  }
-
-  #setTimer(): void {
-    const at = this.replica.nextDeadline()
-    if (at === this.#timer?.at) return
-    this.#timer?.cancel()
-    const ring = (): void => {
-      this.#timer = undefined
-      this.#wake()
-    }
-    this.#timer = at === Infinity ? undefined : { at, cancel: this.#deps.clock.schedule(at, ring) }
   }
 
   readonly #fail = (error: unknown): void => {

@@ -1,4 +1,5 @@
 /** Connects the requester's and the worker's cores to a transport, timers and promises. */
+import { addAbortListener } from 'node:events'
 import { createCrypto, nodeIdOf, publicKeyIn, type Crypto } from '@mycelium/identity'
 import { type AbortOptions, checkRange, type NodeId } from '@mycelium/interface'
 import {
@@ -166,14 +167,12 @@ export class PeerVerifier extends TypedTarget<VerifierEvents> implements Verifie
     }
     const question = this.#questionOf(task, options, group)
     const call: Call = { ...Promise.withResolvers<VerifiedResult>(), question }
-    const abort = (): void => call.reject(signal?.reason)
-    signal?.addEventListener('abort', abort)
+    using _ = signal && addAbortListener(signal, () => call.reject(signal.reason))
     try {
       this.#waiting.add(call)
       this.#openWaiting()
       return await call.promise
     } finally {
-      signal?.removeEventListener('abort', abort)
       this.#stepAsker(call, { type: 'cancel' })
       call.ordering?.abort()
       this.#waiting.delete(call)

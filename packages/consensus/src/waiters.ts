@@ -1,3 +1,5 @@
+import { addAbortListener } from 'node:events'
+
 /** Calls that wait for a named event. An aborted call leaves nothing behind. */
 export class Waiters<Value> {
   readonly #calls = new Map<string, Set<PromiseWithResolvers<Value>>>()
@@ -7,12 +9,10 @@ export class Waiters<Value> {
     const call = Promise.withResolvers<Value>()
     const calls = this.#calls.get(name) ?? new Set()
     this.#calls.set(name, calls.add(call))
-    const abort = (): void => call.reject(signal?.reason)
-    signal?.addEventListener('abort', abort)
+    using _ = signal && addAbortListener(signal, () => call.reject(signal.reason))
     try {
       return await call.promise
     } finally {
-      signal?.removeEventListener('abort', abort)
       calls.delete(call)
       if (calls.size === 0) this.#calls.delete(name)
     }

@@ -14,7 +14,7 @@ import {
   TEMPORARY_SUFFIX,
 } from '@mycelium/disk'
 import { GrpcError, type Status } from '@mycelium/grpc'
-import { toDo } from '@mycelium/interface/errors'
+import { ignoring, toDo } from '@mycelium/interface/errors'
 import { programDirectories } from '@mycelium/interface/system'
 
 /** The errors that tell the kubelet that nothing is mounted. After any other, it unstages. */
@@ -164,9 +164,7 @@ export class Mounts {
 
   async unpublish(target: string): Promise<void> {
     if ((await deviceAt(target)) !== undefined) await must('umount', target)
-    await rmdir(target).catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== 'ENOENT') throw error
-    })
+    await rmdir(target).catch(ignoring('ENOENT'))
   }
 
   #noteOf(name: string): string {

@@ -2,9 +2,10 @@
  * The two Linux locks that release 1b4e6eed takes, and by which it and this version exclude each
  * other. Each holds within one kind of namespace.
  */
+import { once } from 'node:events'
 import { readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
-import type { Server } from 'node:net'
+import { ignoring } from '@mycelium/interface/errors'
 import { TEMPORARY_SUFFIX } from './whole-file.ts'
 
 /**
@@ -14,9 +15,10 @@ import { TEMPORARY_SUFFIX } from './whole-file.ts'
  */
 export async function lockByName(name: string): Promise<AsyncDisposable | undefined> {
   const server = createServer((socket) => socket.destroy())
-  if (!(await listen(server, `\0${name}`))) return undefined
-  server.unref()
-  return { [Symbol.asyncDispose]: () => new Promise((resolve) => server.close(() => resolve())) }
+  // Without `exclusive`, the workers of a cluster would share one socket.
+  server.listen({ path: `\0${name}`, exclusive: true })
+  if (!(await once(server, 'listening').catch(ignoring('EADDRINUSE')))) return undefined
+  return server.on('error', () => {}).unref() // A connection that is not accepted does no harm.
 }
 
 /**
@@ -35,18 +37,6 @@ export async function lockByMark(path: string): Promise<AsyncDisposable | undefi
   await writeFile(path + TEMPORARY_SUFFIX, own, { mode: 0o600, flag: 'wx' })
   await rename(path + TEMPORARY_SUFFIX, path)
   return { [Symbol.asyncDispose]: () => rm(path, { force: true }) }
-}
-
-/** Listens on `path`. Returns false if the address is in use. */
-function listen(server: Server, path: string): Promise<boolean> {
-  return new Promise((resolve, reject) => {
-    server.once('error', (error: NodeJS.ErrnoException) => {
-      if (error.code === 'EADDRINUSE') resolve(false)
-      else reject(error)
-    })
-    // Without `exclusive`, the workers of a cluster would share one socket.
-    server.listen({ path, exclusive: true }, () => resolve(true))
-  })
 }
 
 /**

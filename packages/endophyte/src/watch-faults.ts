@@ -1,8 +1,8 @@
 import type { Clock } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import { DiskError, GuestEndedError } from './errors.ts'
 import type { EndophyteEvents, MachineFault } from './host-types.ts'
 import type { Machine } from './machine/machine.ts'
-import { sleep } from './sleep.ts'
 
 const CHECK_MS = 1_000
 /**
@@ -52,7 +52,7 @@ async function watch(
   for (;;) {
     // Multiples of the interval let the checks share one wake-up.
     const ms: number = wasPresent || isSuspected() ? CHECK_MS : HEALTHY_MS[name]
-    await sleep(clock, ms - (clock.now() % ms), signal)
+    await pause(ms - (clock.now() % ms), signal, clock)
     const isPresent = !signal.aborted && (await check())
     if (signal.aborted) return
     if (isPresent !== wasPresent) emit('fault', { name, isPresent })

@@ -154,9 +154,7 @@ class VirtualEndpoint implements Endpoint {
 
   async #stop(): Promise<void> {
     await Promise.allSettled([this.#starting])
-    const closed = new Promise<void>((resolve) => {
-      this.#server.close(() => resolve())
-    })
+    const closed = this.#server[Symbol.asyncDispose]()
     for (const socket of this.#sockets) cutOff(socket)
     if (this.#address !== undefined) await removeSocket(this.#address)
     this.#address = undefined

@@ -1,7 +1,9 @@
+import { once } from 'node:events'
 import { chmod, lstat, mkdtemp, rename, rm, unlink } from 'node:fs/promises'
-import { type AddressInfo, connect, type Server } from 'node:net'
+import type { AddressInfo, Server } from 'node:net'
 import { dirname, join } from 'node:path'
 import { getSystemErrorMessage } from 'node:util'
+import { isAnswering } from '@mycelium/interface/net'
 import type { EndpointAddress } from './endpoint-config.ts'
 import { EndpointListenError } from './errors.ts'
 
@@ -19,7 +21,7 @@ export async function listenOn(server: Server, address: EndpointAddress): Promis
       await listenPrivately(server, address.path)
       return address
     }
-    await listen(server, address)
+    await once(server.listen(address), 'listening')
     const { port } = server.address() as AddressInfo
     return { host: address.host, port }
   } catch (error) {
@@ -50,7 +52,7 @@ async function listenPrivately(server: Server, path: string): Promise<void> {
   const folder = await mkdtemp(join(dirname(path), '.')) // mode 0700
   try {
     const first = join(folder, 's')
-    await listen(server, { path: first })
+    await once(server.listen({ path: first }), 'listening')
     await chmod(first, 0o600)
     await rename(first, path)
   } finally {
@@ -67,30 +69,6 @@ async function checkUnused(path: string): Promise<void> {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return
     throw error
   }
-  if (await answers(path)) throw new TakenError('another process listens there')
+  if (await isAnswering(path)) throw new TakenError('another process listens there')
   await unlink(path)
-}
-
-async function answers(path: string): Promise<boolean> {
-  return await new Promise((resolve) => {
-    const socket = connect({ path })
-    socket.once('error', () => resolve(false))
-    socket.once('connect', () => {
-      socket.destroy()
-      resolve(true)
-    })
-  })
-}
-
-async function listen(
-  server: Server,
-  options: { readonly path: string } | { readonly host: string; readonly port: number },
-): Promise<void> {
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject)
-    server.listen(options, () => {
-      server.removeListener('error', reject)
-      resolve()
-    })
-  })
 }

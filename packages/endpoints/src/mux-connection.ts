@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import type { BulkChannel } from '@mycelium/interface'
 import { DATA_BYTES_MAX, FRAME_HEADER_BYTES } from './constants.ts'
 import type {
@@ -95,19 +96,12 @@ export class MuxConnection implements StreamHost {
       throw new EndpointFullError(`streams with ${this.channel.remote}`, this.#init.streamsMax)
     }
     const entry = this.#add(id)
-    const abort = (): void => {
-      entry.stream.destroy(signal.reason as Error)
-    }
-    signal.addEventListener('abort', abort, { once: true })
-    try {
-      return await new Promise<MuxStream>((resolve, reject) => {
-        entry.onAccepted = (): void => resolve(entry.stream)
-        entry.stream.once('error', reject)
-        this.#send()
-      })
-    } finally {
-      signal.removeEventListener('abort', abort)
-    }
+    using _ = addAbortListener(signal, () => entry.stream.destroy(signal.reason as Error))
+    return await new Promise<MuxStream>((resolve, reject) => {
+      entry.onAccepted = (): void => resolve(entry.stream)
+      entry.stream.once('error', reject)
+      this.#send()
+    })
   }
 
   /** Accepts a stream that the peer opened, so that data can flow. */

@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
 import type { InstanceFailure, InstanceTable } from './core/instance-table.ts'
 import type { ResetCode } from './core/mux-types.ts'
@@ -168,8 +169,7 @@ export class StreamDialer {
     const trying = new AbortController()
     const opening = { node, trying }
     this.#openings.add(opening)
-    const giveUp = (): void => trying.abort(client.reason)
-    client.addEventListener('abort', giveUp, { once: true })
+    using _ = addAbortListener(client, () => trying.abort(client.reason))
     const cancel = clock.schedule(startMs + connectMs, () => {
       trying.abort(new InstanceTimeoutError(service, connectMs))
     })
@@ -189,7 +189,6 @@ export class StreamDialer {
     } finally {
       this.#openings.delete(opening)
       cancel()
-      client.removeEventListener('abort', giveUp)
     }
   }
 
@@ -218,9 +217,8 @@ export class StreamDialer {
     const wake = (): void => resolve()
     this.#waiting.add(wake)
     const cancel = clock.schedule(Math.min(deadline, table.nextProbeAt(now) ?? deadline), wake)
-    signal.addEventListener('abort', wake, { once: true })
+    using _ = addAbortListener(signal, wake)
     await promise
-    signal.removeEventListener('abort', wake)
     cancel()
     this.#waiting.delete(wake)
     signal.throwIfAborted()

@@ -89,9 +89,7 @@ async function measureHash(
     createHash('sha256').update(block).digest()
     spentMs += clock.now() - startedAt
     blocks++
-    await new Promise((resolve) => {
-      setImmediate(resolve)
-    })
+    await new Promise(setImmediate)
   } while (spentMs < processorMs && blocks < 10 * processorMs)
   return Math.floor((blocks * 1_000) / Math.max(spentMs, 1))
 }

@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import type { Libp2p } from '@libp2p/interface'
 import type { AbortOptions, Defaulted, NodeId } from '@mycelium/interface'
 import {
@@ -166,9 +167,7 @@ class HostingFabric extends Mesh implements Fabric {
     this.#lan?.[Symbol.dispose]()
     this.#host?.reservations[Symbol.dispose]()
     using deadline = new Deadline(this.deps.clock, STOP_TIMEOUT_MS)
-    const { promise, resolve } = Promise.withResolvers<void>()
-    deadline.signal.addEventListener('abort', () => resolve())
-    await Promise.race([this.#host?.host.stop(), promise])
+    await Promise.race([this.#host?.host.stop(), once(deadline.signal, 'abort')])
     this.deps.logger.log('info', 'fabric stopped', { nodeId: this.nodeId })
   }
 

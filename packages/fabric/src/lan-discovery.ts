@@ -5,7 +5,7 @@ import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import { withClockAndRandom } from '@mycelium/interface/system'
 import { type MdnsEffect, type MdnsInput, MdnsSchedule } from './core/mdns-schedule.ts'
 import { lanInterfaces, portAt } from './lan-interfaces.ts'
-import type { LanAnswer, MdnsSocket } from './mdns-socket.ts'
+import type { LanAnswer, DiscoverySocket } from './discovery-socket.ts'
 
 export type { LanAnswer }
 
@@ -59,17 +59,17 @@ export async function startLanDiscovery(
   init: LanDiscoveryInit,
 ): Promise<LanDiscovery> {
   checkFactory('startLanDiscovery', [deps, {}], [init, LAN_DISCOVERY_INIT])
-  const { MdnsSocket } = await import('./mdns-socket.ts')
-  return new Discovery({ ...withClockAndRandom(deps), Socket: MdnsSocket }, init)
+  const { DiscoverySocket } = await import('./discovery-socket.ts')
+  return new Discovery({ ...withClockAndRandom(deps), Socket: DiscoverySocket }, init)
 }
 
-type Deps = LanDiscoveryDeps & { readonly Socket: typeof MdnsSocket }
+type Deps = LanDiscoveryDeps & { readonly Socket: typeof DiscoverySocket }
 
 class Discovery implements LanDiscovery {
   readonly #deps: Deps
   readonly #init: LanDiscoveryInit
   readonly #schedule: MdnsSchedule
-  #socket: MdnsSocket | undefined
+  #socket: DiscoverySocket | undefined
   /** The interfaces of the socket as JSON, or `undefined` if it has to be opened again. */
   #opened: string | undefined
   #hasWarned = false

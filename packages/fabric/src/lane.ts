@@ -1,9 +1,10 @@
 import type { Connection, Stream } from '@libp2p/interface'
 import { type Bytes, type NodeId, type Random, TransportRefusedError } from '@mycelium/interface'
+import { totalLength } from '@mycelium/interface/bytes'
 import { PENDING_REQUESTS_MAX } from './constants.ts'
 import { FabricFrameError } from './errors.ts'
 import { Outbox, type OutboxConfig, type OutboxDeps } from './outbox.ts'
-import { PendingRequests } from './pending-requests.ts'
+import { PeerRequests } from './peer-requests.ts'
 import { encodeFrame, type Frame, isRefusalCode } from './wire.ts'
 
 export type Handler = (
@@ -28,7 +29,7 @@ export interface LaneDeps extends Pick<OutboxDeps, 'connection' | 'open' | 'now'
  * The state of one transport for one connected peer: its outbox and requests in both directions.
  */
 export class Lane {
-  readonly requests: PendingRequests
+  readonly requests: PeerRequests
   readonly #deps: LaneDeps
   readonly #config: LaneConfig
   readonly #outbox: Outbox
@@ -40,7 +41,7 @@ export class Lane {
   constructor(deps: LaneDeps, config: LaneConfig) {
     this.#deps = deps
     this.#config = config
-    this.requests = new PendingRequests(deps.peer, deps.random)
+    this.requests = new PeerRequests(deps.peer, deps.random)
     const onBroken = (stream: Stream): void => this.requests.broken(stream)
     this.#outbox = new Outbox({ ...deps, onBroken }, config)
   }
@@ -60,14 +61,14 @@ export class Lane {
   /** Queues a request. Returns false if the queue is full. */
   ask(id: bigint, parts: readonly Uint8Array[], onDropped: (why: string) => void): boolean {
     const bytes = encodeFrame('question', id, parts)
-    if (this.requests.count > PENDING_REQUESTS_MAX || !this.#outbox.hasRoom(bytes.length))
+    if (this.requests.size > PENDING_REQUESTS_MAX || !this.#outbox.hasRoom(bytes.length))
       return false
     const onWritten = (stream: Stream): void => {
       const connection = this.#deps.connection()
       this.requests.written(id, stream, connection)
       if (connection !== undefined) this.#watch(connection)
     }
-    const isWanted = (): boolean => this.requests.isOpen(id)
+    const isWanted = (): boolean => this.requests.noteOf(id) !== undefined
     this.#outbox.push({ bytes, isCounted: true, isWanted, onWritten, onDropped })
     return true
   }
@@ -87,10 +88,10 @@ export class Lane {
         this.#handle(frame.id, frame.bytes, connection)
         break
       case 'answer':
-        this.requests.answered(frame.id, frame.bytes)
+        this.requests.resolve(frame.id, frame.bytes)
         break
       case 'refusal':
-        this.requests.failed(frame.id, new TransportRefusedError(this.#deps.peer, frame.code))
+        this.requests.reject(frame.id, new TransportRefusedError(this.#deps.peer, frame.code))
         break
       case 'cancel':
         this.#handling.get(frame.id)?.controller.abort(new Error('the requester has gone'))
@@ -158,7 +159,7 @@ export class Lane {
   ): Promise<Uint8Array[] | string> {
     try {
       const parts = partsOf(await handler(this.#deps.peer, message, { signal }))
-      const isTooLong = lengthOf(parts) > this.#config.messageBytesMax
+      const isTooLong = totalLength(parts) > this.#config.messageBytesMax
       return isTooLong ? 'ERR_TRANSPORT_ANSWER_TOO_LONG' : parts
     } catch (error) {
       const code: unknown = error instanceof Error && 'code' in error ? error.code : undefined
@@ -187,8 +188,4 @@ export function partsOf(message: Bytes): Uint8Array[] {
     if (!(part instanceof Uint8Array)) throw new TypeError('message must consist of Uint8Arrays')
     return part
   })
-}
-
-export function lengthOf(parts: readonly Uint8Array[]): number {
-  return parts.reduce((sum, part) => sum + part.length, 0)
 }

@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import type { Connection, Stream } from '@libp2p/interface'
 import {
   type AbortOptions,
@@ -13,11 +14,12 @@ import {
   type TypedEvents,
 } from '@mycelium/interface'
 import { checkType } from '@mycelium/interface/arguments'
+import { totalLength } from '@mycelium/interface/bytes'
 import { TypedTarget } from '@mycelium/interface/events'
 import { REQUEST_LIMIT_MS, STREAM_OPEN_TIMEOUT_MS } from './constants.ts'
 import { Deadline } from './deadline.ts'
-import { type Handler, Lane, type LaneConfig, lengthOf, partsOf } from './lane.ts'
-import { encodeFrame, FrameReader } from './wire.ts'
+import { type Handler, Lane, type LaneConfig, partsOf } from './lane.ts'
+import { createFrameDecoder, encodeFrame } from './wire.ts'
 
 /** A fabric's {@link MessageTransport}, which also reports each peer's protocol version. */
 export interface FabricTransport extends MessageTransport, TypedEvents<MessageTransportEvents> {
@@ -96,12 +98,11 @@ export class ProtocolTransport
     const { id, answer } = requests.ask()
     const fail = (error: unknown): void => {
       const wasWritten = requests.isWritten(id)
-      if (requests.failed(id, error) && wasWritten) lane.cancel(id)
+      if (requests.reject(id, error) && wasWritten) lane.cancel(id)
     }
     const onDropped = (why: string): void => fail(new TransportUnreachableError(to, why))
     if (!lane.ask(id, parts, onDropped)) onDropped('its queue is full')
-    const onAbort = (): void => fail(signal?.reason)
-    signal?.addEventListener('abort', onAbort)
+    using _ = signal && addAbortListener(signal, () => fail(signal.reason))
     const { clock } = this.#deps
     const cancelTimer =
       signal === undefined
@@ -115,7 +116,6 @@ export class ProtocolTransport
       return await answer
     } finally {
       cancelTimer()
-      signal?.removeEventListener('abort', onAbort)
     }
   }
 
@@ -162,13 +162,13 @@ export class ProtocolTransport
   /** Called by the fabric when a peer opens a stream to us. */
   accept(stream: Stream, connection: Connection): void {
     const peer = connection.remotePeer.toString() as NodeId
-    const reader = new FrameReader(this.#config)
+    const decode = createFrameDecoder(this.#config)
     stream.addEventListener('message', ({ data }) => {
       if (this.#deps.isOfTwin(connection)) return
       this.#deps.onMessage(connection)
       try {
         for (const chunk of data instanceof Uint8Array ? [data] : data) {
-          for (const frame of reader.push(chunk)) {
+          for (const frame of decode(chunk)) {
             // Check before each frame, because a listener may have dropped the peer.
             if (!this.#isUp(peer)) throw new Error('the peer is down')
             this.#deps.onUse(peer)
@@ -229,7 +229,7 @@ export class ProtocolTransport
 
   #checked(message: Bytes): Uint8Array[] {
     const parts = partsOf(message)
-    const length = lengthOf(parts)
+    const length = totalLength(parts)
     if (length > this.messageBytesMax) {
       throw new RangeError(`message must have at most ${this.messageBytesMax} bytes, got ${length}`)
     }

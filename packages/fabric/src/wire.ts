@@ -8,6 +8,7 @@
  * | 8     | request ID; absent in a one-way message                  |
  * | rest  | payload; the code in a refusal; nothing in a cancel      |
  */
+import { FrameSplitter, totalLength } from '@mycelium/interface/bytes'
 import { FabricFrameError } from './errors.ts'
 
 export const FrameKind = {
@@ -44,7 +45,7 @@ export function encodeFrame(
   id: bigint | undefined,
   parts: readonly Uint8Array[],
 ): Uint8Array {
-  const length = parts.reduce((sum, part) => sum + part.length, 0)
+  const length = totalLength(parts)
   const headBytes = KIND_BYTES + (id === undefined ? 0 : ID_BYTES)
   // Short buffers come from Node's pool. Every byte is overwritten below.
   const frame = Buffer.allocUnsafe(LENGTH_BYTES + headBytes + length)
@@ -59,63 +60,30 @@ export function encodeFrame(
   return frame
 }
 
-/** Splits a byte stream into frames. It buffers one frame at most, after checking its length. */
-export class FrameReader {
-  readonly #messageBytesMax: number
-  readonly #head = Buffer.alloc(LENGTH_BYTES)
-  #headFilled = 0
-  #body: Uint8Array | undefined
-  #bodyFilled = 0
-
-  constructor({ messageBytesMax }: { readonly messageBytesMax: number }) {
-    this.#messageBytesMax = messageBytesMax
+/**
+ * Returns a function that yields the frames that a chunk of a stream completes, each in its own
+ * buffer. It throws `ERR_FABRIC_FRAME`, after which the stream is unusable.
+ */
+export function createFrameDecoder({
+  messageBytesMax,
+}: {
+  readonly messageBytesMax: number
+}): (chunk: Uint8Array) => Generator<Frame> {
+  const bytesMax = KIND_BYTES + ID_BYTES + messageBytesMax
+  const bodyBytesOf = (header: DataView): number => {
+    const length = header.getUint32(0)
+    if (length >= KIND_BYTES && length <= bytesMax) return length
+    throw new FabricFrameError(`${length} bytes, allowed are 1..${bytesMax}`)
   }
-
-  /** True if a frame is partly read. */
-  get isInside(): boolean {
-    return this.#headFilled > 0
-  }
-
-  /**
-   * Yields the frames that `chunk` completes, each in its own buffer.
-   *
-   * @throws `ERR_FABRIC_FRAME`, after which the stream is unusable
-   */
-  *push(chunk: Uint8Array): Generator<Frame> {
-    let rest = chunk
-    while (rest.length > 0) {
-      if (this.#body === undefined) {
-        const taken = rest.subarray(0, LENGTH_BYTES - this.#headFilled)
-        this.#head.set(taken, this.#headFilled)
-        this.#headFilled += taken.length
-        rest = rest.subarray(taken.length)
-        if (this.#headFilled === LENGTH_BYTES) this.#begin()
-        continue
-      }
-      const taken = rest.subarray(0, this.#body.length - this.#bodyFilled)
-      this.#body.set(taken, this.#bodyFilled)
-      this.#bodyFilled += taken.length
-      rest = rest.subarray(taken.length)
-      if (this.#bodyFilled < this.#body.length) continue
-      const body = this.#body
-      this.#body = undefined
-      this.#headFilled = 0
+  const splitter = new FrameSplitter({ headerBytes: LENGTH_BYTES, bodyBytesOf, isCopied: true })
+  return function* (chunk) {
+    for (const body of splitter.push(chunk)) {
       const frame = decodeBody(body)
-      if ('bytes' in frame && frame.bytes.length > this.#messageBytesMax) {
+      if ('bytes' in frame && frame.bytes.length > messageBytesMax) {
         throw new FabricFrameError(`a message of ${frame.bytes.length} bytes`)
       }
       yield frame
     }
-  }
-
-  #begin(): void {
-    const length = this.#head.readUInt32BE()
-    const bytesMax = KIND_BYTES + ID_BYTES + this.#messageBytesMax
-    if (length < KIND_BYTES || length > bytesMax) {
-      throw new FabricFrameError(`${length} bytes, allowed are 1..${bytesMax}`)
-    }
-    this.#body = new Uint8Array(length)
-    this.#bodyFilled = 0
   }
 }
 

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { encodeFrame, type Frame, FrameReader } from '../src/wire.ts'
+import { createFrameDecoder, encodeFrame, type Frame } from '../src/wire.ts'
 
 const MESSAGE_BYTES_MAX = 64
 
@@ -32,17 +32,18 @@ function encode(one: Frame): Uint8Array {
 }
 
 function readAll(stream: Uint8Array, cuts: readonly number[], max = MESSAGE_BYTES_MAX): Frame[] {
-  const reader = new FrameReader({ messageBytesMax: max })
+  const decode = createFrameDecoder({ messageBytesMax: max })
   const ends = [...cuts.map((cut) => cut % (stream.length + 1)), stream.length].sort(
     (a, b) => a - b,
   )
   const frames: Frame[] = []
   let start = 0
   for (const end of ends) {
-    frames.push(...reader.push(stream.subarray(start, end)))
+    frames.push(...decode(stream.subarray(start, end)))
     start = end
   }
-  expect(reader.isInside).toBe(false)
+  // Nothing is left over, or it would garble the next frame.
+  expect([...decode(encodeFrame('cancel', 7n, []))]).toEqual([{ kind: 'cancel', id: 7n }])
   return frames
 }
 
@@ -66,9 +67,9 @@ describe('frames', () => {
   it('any bytes yield frames or ERR_FABRIC_FRAME, and no other error', async () => {
     await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (stream) => {
-        const reader = new FrameReader({ messageBytesMax: MESSAGE_BYTES_MAX })
+        const decode = createFrameDecoder({ messageBytesMax: MESSAGE_BYTES_MAX })
         try {
-          for (const read of reader.push(stream)) expect(encode(read).length).toBeLessThan(100)
+          for (const read of decode(stream)) expect(encode(read).length).toBeLessThan(100)
         } catch (error) {
           expect(error).toMatchObject({ code: 'ERR_FABRIC_FRAME' })
         }

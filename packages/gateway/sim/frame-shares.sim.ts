@@ -7,8 +7,9 @@
  * those that are not plain data. Cost: a gateway has little else.
  */
 import assert from 'node:assert/strict'
+import { joinBytes } from '@mycelium/interface/bytes'
 import { createWorld, type SimulationResult, type World } from '@mycelium/simulator'
-import { batchOf, framesIn, join, readBatch } from '../src/core/frame-batch.ts'
+import { batchOf, framesIn, readBatch } from '../src/core/frame-batch.ts'
 import { GatewayPort, type GatewayPortInput } from '../src/core/gateway-port.ts'
 import { HostPort, type HostPortInput } from '../src/core/host-port.ts'
 import { ACK, FIN, PUSH, RESET, segmentFrame, SYN } from '../src/core/tcp-segment.ts'
@@ -266,7 +267,7 @@ class Site {
 
 function tagged(frame: Uint8Array, vlan: number): Uint8Array {
   const tag = Uint8Array.of(0x81, 0, 0, vlan)
-  return vlan === 0 ? frame : join([frame.subarray(0, 12), tag, frame.subarray(12)])
+  return vlan === 0 ? frame : joinBytes([frame.subarray(0, 12), tag, frame.subarray(12)])
 }
 
 export function simulate(seed: number): SimulationResult {

@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import {
   type AbortOptions,
   type BulkChannel,
@@ -8,6 +9,7 @@ import {
 } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
+import { pause } from '@mycelium/interface/system'
 import { AGREEMENT_MS_MAX, FLUSH_MS_MAX, RECONNECT_MS, RECONNECT_MS_MAX } from './constants.ts'
 import { validFrames } from './core/frame-batch.ts'
 import { HostPort, type HostPortInput } from './core/host-port.ts'
@@ -78,13 +80,12 @@ export class ChannelVmPort extends TypedTarget<VmPortEvents> implements Gateways
       else if (this.#core.isAgreed) agreed.resolve()
     }
     const cancel = clock.schedule(clock.now() + AGREEMENT_MS_MAX, end)
-    signal?.addEventListener('abort', end)
+    using _ = signal && addAbortListener(signal, end)
     try {
       await agreed.promise
       signal?.throwIfAborted()
     } finally {
       cancel()
-      signal?.removeEventListener('abort', end)
       this.#changed = () => {}
     }
   }
@@ -145,17 +146,12 @@ export class ChannelVmPort extends TypedTarget<VmPortEvents> implements Gateways
       try {
         const channel = await this.#deps.channels.open(gateway, purposeOf(this.#vm), { signal })
         pauseMs = RECONNECT_MS
-        const end = (): void => channel.abort(unwanted.reason as Error)
-        unwanted.addEventListener('abort', end)
-        try {
-          await this.#serve(gateway, channel)
-        } finally {
-          unwanted.removeEventListener('abort', end)
-        }
+        using _ = addAbortListener(unwanted, () => channel.abort(unwanted.reason as Error))
+        await this.#serve(gateway, channel)
       } catch {
         // The gateway is unreachable, not ready or gone. The loop retries.
       }
-      if (!signal.aborted) await this.#pause(pauseMs, signal)
+      await pause(pauseMs, signal, this.#deps.clock)
       pauseMs = Math.min(2 * pauseMs, RECONNECT_MS_MAX)
     }
   }
@@ -199,18 +195,5 @@ export class ChannelVmPort extends TypedTarget<VmPortEvents> implements Gateways
           this.emit('fenced', { fencing: effect.fencing })
       }
     }
-  }
-
-  async #pause(ms: number, signal: AbortSignal): Promise<void> {
-    const { clock } = this.#deps
-    await new Promise<void>((resolve) => {
-      const end = (): void => {
-        signal.removeEventListener('abort', end)
-        cancel()
-        resolve()
-      }
-      const cancel = clock.schedule(clock.now() + ms, end)
-      signal.addEventListener('abort', end)
-    })
   }
 }

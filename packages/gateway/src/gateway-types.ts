@@ -4,11 +4,11 @@ import type {
   Logger,
   MonotonicMs,
   NodeId,
+  RateLimit,
   Startable,
 } from '@mycelium/interface'
 import type { Firewall } from './core/firewall.ts'
 import type { GatewayPortStats } from './core/gateway-port.ts'
-import type { RateLimit } from './core/token-bucket.ts'
 import type { VlanSwitch } from './core/vlan-switch.ts'
 import type { LanDevices } from './lan-devices.ts'
 import type { Segment } from './tap.ts'

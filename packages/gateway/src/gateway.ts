@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import type { BulkChannel } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
 import { VMS_MAX } from './constants.ts'
@@ -148,8 +149,7 @@ export class SegmentGateway implements Gateway {
   }
 
   async #serve(served: ServedVm, channel: BulkChannel, signal: AbortSignal): Promise<void> {
-    const end = (): void => channel.abort(signal.reason as Error)
-    signal.addEventListener('abort', end)
+    using _ = addAbortListener(signal, () => channel.abort(signal.reason as Error))
     try {
       signal.throwIfAborted()
       await served.serve(channel)
@@ -158,8 +158,6 @@ export class SegmentGateway implements Gateway {
       channel.abort(errorOf(error))
       const { remote: host, purpose } = channel
       if (!signal.aborted) this.#log('gateway-host-failed', { host, purpose, error })
-    } finally {
-      signal.removeEventListener('abort', end)
     }
   }
 

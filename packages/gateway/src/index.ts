@@ -19,7 +19,7 @@ export { batchOf, type FrameBatch, framesIn, readBatch, selectFrames } from './c
 export { type End, type Packet, seal as sealFrame } from './core/packet.ts'
 export type { GatewayPortStats } from './core/gateway-port.ts'
 export { answerGuest, type GuestNetwork } from './core/guest-services.ts'
-export { type RateLimit, TokenBucket } from './core/token-bucket.ts'
+export type { RateLimit } from '@mycelium/interface'
 export { type Vlan, type VlanMember, VlanSwitch } from './core/vlan-switch.ts'
 export { hasPasst, openPasst } from './passt.ts'
 export { probeAsGuest, type ProbeDeps, type ProbeFailure, type ProbeInit } from './probe-guest.ts'

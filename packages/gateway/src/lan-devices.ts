@@ -1,6 +1,6 @@
 /** Puts the second cards of guests on this machine's LAN (ADR 148). */
-import type { Clock, MonotonicMs } from '@mycelium/interface'
-import { withClock } from '@mycelium/interface/system'
+import type { Clock } from '@mycelium/interface'
+import { Alarm, withClock } from '@mycelium/interface/system'
 import { FRAME_BYTES_MAX } from './constants.ts'
 import { AddressHolder } from './core/address-holder.ts'
 import { readDhcpReply } from './core/dhcp-message.ts'
@@ -118,8 +118,7 @@ class HeldCard implements LanDevice {
   readonly #holder: AddressHolder
   readonly #card: CardPort
   #isServing = false
-  #tickAt: MonotonicMs = Infinity
-  #cancelTick = (): void => {}
+  readonly #alarm: Alarm
   address: string | undefined
   refused: string | undefined
   isClosed = false
@@ -128,6 +127,7 @@ class HeldCard implements LanDevice {
     const { link, mac, lasts } = init
     this.#deps = deps
     this.#init = init
+    this.#alarm = new Alarm(deps.clock, () => this.#put([]))
     this.#mac = parseMac(mac)
     this.#machineMac = parseMac(link.mac)
     const holding = { epoch: lasts?.epoch, wasHeld: true }
@@ -160,7 +160,7 @@ class HeldCard implements LanDevice {
     // A deposed holder may owe its successor a last announcement.
     if (this.#init.lease.lost.aborted) this.#put([])
     this.isClosed = true
-    this.#cancelTick()
+    this.#alarm[Symbol.dispose]()
     this.#card.close()
     this.#deps.closed()
     this.#init.changed()
@@ -196,14 +196,7 @@ class HeldCard implements LanDevice {
     if (this.#isServing && !wasServing) this.#deps.deliver(groupQueries())
     const { validUntil } = this.#init.lease
     const checkAt = now < validUntil ? validUntil : now + LATE_POLL_MS
-    const at = Math.min(this.#holder.nextDeadline(), checkAt)
-    if (at >= this.#tickAt) return
-    this.#cancelTick()
-    this.#tickAt = at
-    this.#cancelTick = clock.schedule(at, () => {
-      this.#tickAt = Infinity
-      this.#put([])
-    })
+    this.#alarm.advance(Math.min(this.#holder.nextDeadline(), checkAt))
   }
 
   #receive(frames: readonly Uint8Array[]): void {

@@ -1,4 +1,10 @@
-import type { BulkChannel, Clock, MonotonicMs, NodeId } from '@mycelium/interface'
+import {
+  type BulkChannel,
+  type Clock,
+  type MonotonicMs,
+  type NodeId,
+  TokenBucket,
+} from '@mycelium/interface'
 import { ipv4Bytes } from '@mycelium/interface/ipv4'
 import { isGroup, isTo, parseMac } from './core/ethernet.ts'
 import type { Firewall } from './core/firewall.ts'
@@ -12,7 +18,6 @@ import {
 } from './core/gateway-port.ts'
 import { type GuestAddresses, isFromGuest } from './core/source-guard.ts'
 import { RebootTimer, TakeoverTimer } from './core/takeover-timer.ts'
-import { TokenBucket } from './core/token-bucket.ts'
 import { isTagged } from './core/vlan-switch.ts'
 import { FrameSender } from './frame-sender.ts'
 import type { GatewayTakeover, GatewayVm, GatewayVmStats } from './gateway-types.ts'

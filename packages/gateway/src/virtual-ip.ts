@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import type { Clock, FencingEpoch, FencingLease, MonotonicMs } from '@mycelium/interface'
 import { isUnicast } from '@mycelium/interface/ipv4'
+import { Alarm } from '@mycelium/interface/system'
 import { loadAddon } from './addon.ts'
 import type { ClaimState } from './core/address-claim.ts'
 import { AddressHolder, type Standing } from './core/address-holder.ts'
@@ -123,14 +124,14 @@ export class CardVirtualIp implements VirtualIp {
   #corked: Uint8Array[] | undefined
   /** The prompts since it last began to serve. There are none while it does not serve. */
   #prompts: TcpPrompts | undefined
-  #tickAt: MonotonicMs = Infinity
-  #cancelTick = (): void => {}
+  readonly #alarm: Alarm
   isClosed = false
 
   constructor(deps: VirtualIpDeps, init: VirtualIpInit) {
     const { link, address, mac, lasts, wasHeld } = init
     this.#deps = deps
     this.#init = init
+    this.#alarm = new Alarm(deps.clock, () => this.#tick())
     this.#address = addressOf(address)
     this.#mtu = link.mtu ?? Infinity
     this.#machineMac = parseMac(link.mac)
@@ -197,7 +198,7 @@ export class CardVirtualIp implements VirtualIp {
     // A deposed holder may owe its successor a last announcement.
     if (this.#init.lease.lost.aborted) this.#put([])
     this.isClosed = true
-    this.#cancelTick()
+    this.#alarm[Symbol.dispose]()
     this.#edge?.close()
     this.#card.close()
   }
@@ -230,13 +231,12 @@ export class CardVirtualIp implements VirtualIp {
       if (areJoined && frames.includes(frame)) this.#card.sendOffloaded(frame)
       else this.#card.send(frame)
     }
-    this.#wakeAt(this.#holder.nextDeadline())
+    this.#alarm.advance(this.#holder.nextDeadline())
   }
 
   #tick(): void {
     const { clock, connections, nat } = this.#deps
     const { validUntil } = this.#init.lease
-    this.#tickAt = Infinity
     this.#put([])
     this.#edge?.changed()
     const now = clock.now()
@@ -244,15 +244,8 @@ export class CardVirtualIp implements VirtualIp {
       ? (this.#prompts ?? new TcpPrompts({ connections, nat }, this.#address, now))
       : undefined
     for (const { to, frame } of this.#prompts?.tick(now) ?? []) this.send(to, frame)
-    this.#wakeAt(this.#prompts?.nextDeadline() ?? Infinity)
-    this.#wakeAt(now < validUntil ? validUntil : now + LATE_POLL_MS)
-  }
-
-  #wakeAt(at: MonotonicMs): void {
-    if (this.isClosed || at >= this.#tickAt) return
-    this.#cancelTick()
-    this.#tickAt = at
-    this.#cancelTick = this.#deps.clock.schedule(at, () => this.#tick())
+    this.#alarm.advance(this.#prompts?.nextDeadline() ?? Infinity)
+    this.#alarm.advance(now < validUntil ? validUntil : now + LATE_POLL_MS)
   }
 
   #receive(frames: readonly Uint8Array[]): void {

@@ -1,5 +1,6 @@
 /** Builds and parses complete IP packets for tests. */
 import assert from 'node:assert/strict'
+import { viewOf } from '@mycelium/interface/bytes'
 import {
   addressOf,
   type End,
@@ -8,7 +9,6 @@ import {
   readPacket,
   seal,
   TCP,
-  viewOf,
 } from '../src/core/packet.ts'
 import { ACK, segmentFrame } from '../src/core/tcp-segment.ts'
 

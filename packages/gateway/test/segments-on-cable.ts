@@ -3,8 +3,9 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { EventEmitter, once } from 'node:events'
 import { isDeepStrictEqual } from 'node:util'
+import { joinBytes } from '@mycelium/interface/bytes'
 import { arpFrame, readArp } from '../src/core/ethernet.ts'
-import { batchOf, framesIn, join, LENGTH_BYTES } from '../src/core/frame-batch.ts'
+import { batchOf, framesIn, LENGTH_BYTES } from '../src/core/frame-batch.ts'
 import { type End, IP_AT, readPacket } from '../src/core/packet.ts'
 import { openTap, withVirtualIps } from '../src/index.ts'
 import { end, read, transfer } from './packets.ts'
@@ -37,11 +38,11 @@ export async function checkSegmentsOnCable(
   cable.receive((frames) => {
     for (const tagged of framesIn(frames)) {
       const tags = tagged.subarray(TAGS_AT, TAGS_AT + 4 * vlans)
-      const frame = join([tagged.subarray(0, TAGS_AT), tagged.subarray(TAGS_AT + tags.length)])
+      const frame = joinBytes([tagged.subarray(0, TAGS_AT), tagged.subarray(TAGS_AT + tags.length)])
       if (readPacket(frame)) arrived.push(frame.slice(IP_AT))
       if (!readArp(frame)) continue
       const reply = arpFrame('reply', CLIENT, OWN).subarray(LENGTH_BYTES)
-      cable.send(batchOf([join([reply.subarray(0, TAGS_AT), tags, reply.subarray(TAGS_AT)])]))
+      cable.send(batchOf([joinBytes([reply.subarray(0, TAGS_AT), tags, reply.subarray(TAGS_AT)])]))
     }
     if (arrived.length >= SIZES.length) events.emit('all')
   }, assert.ifError)

@@ -1,4 +1,5 @@
 /** The size of the prefix of each message: a compression flag and a 4-byte length. */
+import { FrameSplitter } from '@mycelium/interface/bytes'
 import { GrpcError } from './errors.ts'
 import type { Message } from './message.ts'
 
@@ -12,44 +13,21 @@ export function frameOf(message: Message<unknown, unknown>, value: unknown): Buf
   return frame
 }
 
-/** Splits a byte stream into gRPC messages. */
-export class FrameReader {
-  readonly #bytesMax: number
-  #chunks: Buffer[] = []
-  #bytes = 0
-  #wanted = PREFIX_BYTES
-
-  constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax
-  }
-
-  /**
-   * Returns the messages that this chunk completes.
-   * @throws {GrpcError} a message is too long or compressed
-   */
-  read(chunk: Buffer): Buffer[] {
-    this.#chunks.push(chunk)
-    this.#bytes += chunk.length
-    if (this.#bytes < this.#wanted) return []
-    let rest = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks)
-    const messages: Buffer[] = []
-    for (;;) {
-      this.#wanted = PREFIX_BYTES + (rest.length < PREFIX_BYTES ? 0 : this.#lengthOf(rest))
-      if (rest.length < this.#wanted) break
-      messages.push(rest.subarray(PREFIX_BYTES, this.#wanted))
-      rest = rest.subarray(this.#wanted)
-    }
-    this.#chunks = rest.length === 0 ? [] : [rest]
-    this.#bytes = rest.length
-    return messages
-  }
-
-  #lengthOf(frame: Buffer): number {
-    if (frame[0] !== 0)
+/**
+ * Returns a function that gives the messages that a chunk of a stream completes. It throws a
+ * {@link GrpcError} if one is too long or compressed.
+ */
+export function createMessageSplitter(bytesMax: number): (chunk: Buffer) => Buffer[] {
+  const bodyBytesOf = (prefix: DataView): number => {
+    if (prefix.getUint8(0) !== 0)
       throw new GrpcError('UNIMPLEMENTED', 'compressed messages are not supported')
-    const length = frame.readUInt32BE(1)
-    if (length <= this.#bytesMax) return length
-    const why = `a message of ${length} bytes, at most ${this.#bytesMax}`
-    throw new GrpcError('RESOURCE_EXHAUSTED', why)
+    const length = prefix.getUint32(1)
+    if (length <= bytesMax) return length
+    throw new GrpcError('RESOURCE_EXHAUSTED', `a message of ${length} bytes, at most ${bytesMax}`)
   }
+  const splitter = new FrameSplitter({ headerBytes: PREFIX_BYTES, bodyBytesOf })
+  return (chunk) =>
+    Array.from(splitter.push(chunk), (body) =>
+      Buffer.from(body.buffer, body.byteOffset, body.length),
+    )
 }

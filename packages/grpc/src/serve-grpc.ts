@@ -8,7 +8,7 @@ import {
 import type { Duplex } from 'node:stream'
 import { checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { GrpcError, malformed, STATUSES } from './errors.ts'
-import { frameOf, FrameReader } from './frames.ts'
+import { createMessageSplitter, frameOf } from './frames.ts'
 import type { Method, Methods } from './method.ts'
 import { PlainCall, StreamCall } from './stream-call.ts'
 
@@ -64,7 +64,7 @@ export function serveGrpc(socket: Duplex, methods: Methods, init: ServeInit = {}
     if (method === undefined) {
       return refuse(stream, new GrpcError('UNIMPLEMENTED', `${path} is not served here`))
     }
-    const incoming = { stream, headers, frames: new FrameReader(requestBytesMax) }
+    const incoming = { stream, headers, split: createMessageSplitter(requestBytesMax) }
     if (method.type === 'unary') serveUnary(method, incoming)
     else void serveStreaming(method, incoming)
   })
@@ -76,11 +76,11 @@ function ignore(): void {}
 interface Incoming {
   readonly stream: ServerHttp2Stream
   readonly headers: IncomingHttpHeaders
-  readonly frames: FrameReader
+  readonly split: (chunk: Buffer) => Buffer[]
 }
 
 function serveUnary(method: Method & { type: 'unary' }, incoming: Incoming): void {
-  const { stream, headers, frames } = incoming
+  const { stream, headers, split } = incoming
   let isTaken = false
   const answer = async (request: Buffer): Promise<void> => {
     const call = new PlainCall(headers, stream)
@@ -96,7 +96,7 @@ function serveUnary(method: Method & { type: 'unary' }, incoming: Incoming): voi
   stream.on('data', (chunk: Buffer) => {
     if (isTaken) return
     try {
-      const [request] = frames.read(chunk)
+      const [request] = split(chunk)
       if (request === undefined) return
       answer(request).catch((error: unknown) => refuse(stream, error))
     } catch (error) {
@@ -111,11 +111,11 @@ function serveUnary(method: Method & { type: 'unary' }, incoming: Incoming): voi
 
 async function serveStreaming(
   method: Method & { type: 'streaming' },
-  { stream, headers, frames }: Incoming,
+  { stream, headers, split }: Incoming,
 ): Promise<void> {
   async function* requests(): AsyncGenerator<unknown, void> {
     for await (const chunk of stream.iterator({ destroyOnReturn: false })) {
-      for (const request of frames.read(chunk as Buffer)) yield method.request.decode(request)
+      for (const request of split(chunk as Buffer)) yield method.request.decode(request)
     }
   }
   const encode = (response: unknown): Buffer => frameOf(method.response, response)

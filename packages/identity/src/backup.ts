@@ -4,14 +4,14 @@
  * followed by the tag. The key is scrypt (RFC 7914; r = 8, p = 1) of the passphrase. All other
  * fields are authenticated as associated data.
  */
-import { createCipheriv, createDecipheriv } from 'node:crypto'
 import type { AbortOptions, Random } from '@mycelium/interface'
+import { concatBytes } from '@mycelium/interface/bytes'
 import { createSystemRandom } from '@mycelium/interface/system'
 import { FACTS_MAX } from './constants.ts'
 import { Fields } from './core/fields.ts'
-import { BackupForeignError, BackupNotEmptyError, PassphraseWrongError } from './disk-errors.ts'
+import { BackupForeignError, BackupNotEmptyError } from './disk-errors.ts'
 import { DocumentError } from './errors.ts'
-import { COST_LOG2, COST_LOG2_MAX, COST_LOG2_MIN, deriveKey } from './passphrase.ts'
+import { COST_LOG2, readSealed, seal, type Sealed, TAG_BYTES, unseal } from './passphrase.ts'
 import {
   FACT_BYTES_MAX,
   type IdentityStore,
@@ -23,9 +23,6 @@ import { decodeCanonical, encodeCanonical } from './wire.ts'
 
 const MAGIC = Buffer.from('MYCELBAK')
 const VERSION = 1
-const SALT_BYTES = 16
-const NONCE_BYTES = 12
-const TAG_BYTES = 16
 /**
  * The maximum backup size. A record has at most 1 MiB; thousands of nodes need a few MiB of facts.
  */
@@ -50,19 +47,9 @@ export async function packIdentity(
     if (bytes !== undefined) records[name] = bytes
   }
   const plain = encodeCanonical({ records, facts: await store.facts(options) })
-  const salt = random.bytes(SALT_BYTES)
-  const nonce = random.bytes(NONCE_BYTES)
-  const open = { version: VERSION, costLog2: COST_LOG2, salt, nonce }
-  const key = await deriveKey(passphrase, { salt, costLog2: COST_LOG2 }, options)
-  try {
-    const cipher = createCipheriv('aes-256-gcm', key, nonce)
-    cipher.setAAD(encodeCanonical(open))
-    const sealed = Buffer.concat([cipher.update(plain), cipher.final(), cipher.getAuthTag()])
-    const body = encodeCanonical({ ...open, sealed: Uint8Array.from(sealed) })
-    return Uint8Array.from(Buffer.concat([MAGIC, body]))
-  } finally {
-    key.fill(0)
-  }
+  const open = { version: VERSION, costLog2: COST_LOG2 }
+  const sealed = await seal(plain, open, { passphrase, random }, options)
+  return concatBytes([MAGIC, encodeCanonical(sealed)])
 }
 
 /**
@@ -77,7 +64,7 @@ export async function unpackIdentity(
   { backup, passphrase }: { readonly backup: Uint8Array; readonly passphrase: string },
   options: AbortOptions = {},
 ): Promise<void> {
-  const { records, facts } = readPlain(await unseal(backup, passphrase, options))
+  const { records, facts } = readPlain(await unseal(readFile(backup), passphrase, options))
   if ((await store.read('certificate', options)) !== undefined) throw new BackupNotEmptyError()
   await store.replaceFacts(facts, options)
   // The certificate is written last, because it makes the node a member.
@@ -89,56 +76,19 @@ export async function unpackIdentity(
   }
 }
 
-async function unseal(
-  backup: Uint8Array,
-  passphrase: string,
-  options: AbortOptions,
-): Promise<Uint8Array> {
+function readFile(backup: Uint8Array): Sealed {
   const file = Buffer.from(backup)
   if (!file.subarray(0, MAGIC.length).equals(MAGIC)) {
     throw new BackupForeignError('it does not start with the backup header')
   }
-  const { open, salt, nonce, costLog2, sealed } = readBody(
-    Uint8Array.from(file.subarray(MAGIC.length)),
-  )
-  const key = await deriveKey(passphrase, { salt, costLog2 }, options)
-  const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES })
-  const end = sealed.length - TAG_BYTES
-  decipher.setAAD(open)
-  decipher.setAuthTag(sealed.subarray(end))
-  try {
-    const start = decipher.update(sealed.subarray(0, end))
-    return Uint8Array.from(Buffer.concat([start, decipher.final()]))
-  } catch (cause) {
-    throw new PassphraseWrongError({ cause })
-  } finally {
-    key.fill(0)
-  }
-}
-
-interface Sealed {
-  readonly costLog2: number
-  readonly salt: Uint8Array
-  readonly nonce: Uint8Array
-  readonly sealed: Uint8Array
-  /** The associated data of the cipher. */
-  readonly open: Uint8Array
-}
-
-function readBody(bytes: Uint8Array): Sealed {
+  const bytes = Uint8Array.from(file.subarray(MAGIC.length))
   return asBackup(() => {
     const fields = new Fields('backup', decodeCanonical(bytes, { bytesMax: BACKUP_BYTES_MAX }))
     const version = fields.integer('version', { max: 2 ** 32 })
     if (version !== VERSION) {
       throw new BackupForeignError(`it is of version ${version}, expected ${VERSION}`)
     }
-    const costLog2 = fields.integer('costLog2', { min: COST_LOG2_MIN, max: COST_LOG2_MAX })
-    const salt = fields.bytes('salt', SALT_BYTES)
-    const nonce = fields.bytes('nonce', NONCE_BYTES)
-    const sealed = fields.bytes('sealed', { min: TAG_BYTES, max: BACKUP_BYTES_MAX })
-    fields.end()
-    const open = encodeCanonical({ version, costLog2, salt, nonce })
-    return { open, costLog2, salt, nonce, sealed }
+    return readSealed(fields, { version }, { min: TAG_BYTES, max: BACKUP_BYTES_MAX })
   })
 }
 

@@ -1,7 +1,7 @@
+import { compareBytes } from '@mycelium/interface/bytes'
 import type { Crypto, Envelope } from './core/model.ts'
 import { nodeIdOf } from './core/ids.ts'
 import { signedBytes } from './core/envelope.ts'
-import { compareBytes } from './core/fields.ts'
 import type { NetworkState } from './core/network-state.ts'
 import type { CoSignedDocument } from './core/service-messages.ts'
 import { ThresholdError } from './errors.ts'

@@ -7,6 +7,8 @@ import type {
   SecuredConnection,
 } from '@libp2p/interface'
 import type { Clock, MonotonicMs } from '@mycelium/interface'
+import { equalBytes } from '@mycelium/interface/bytes'
+import { settleWithin } from '@mycelium/interface/system'
 import { HALF_OPEN_MAX, HALF_OPEN_PER_ADDRESS_MAX, HANDSHAKE_TIMEOUT_MS } from './constants.ts'
 import type { Handshake, ProvenPeer } from './core/handshake.ts'
 import type { RefusalReason } from './core/model.ts'
@@ -67,7 +69,7 @@ export function createConnectionEncrypter<Components extends EncrypterComponents
   components: Components,
 ): ConnectionEncrypter {
   const { raw } = components.privateKey.publicKey
-  if (!isEqual(raw, host.publicKey)) {
+  if (!equalBytes(raw, host.publicKey)) {
     throw new TypeError('privateKey: libp2p has another key than this member (see nodePrivateKey)')
   }
   return new MembershipEncrypter(clock, host, inner(components))
@@ -211,16 +213,9 @@ function reasonOfFailure(signal: AbortSignal | undefined): RefusalReason {
 /** Closes gracefully so that `refused` arrives, with a timeout for peers that do not read. */
 async function closeRefused(clock: Clock, stream: MessageStream, error: Error): Promise<void> {
   if (stream.status !== 'open') return
-  const late = Promise.withResolvers<void>()
-  const cancel = clock.schedule(clock.now() + REFUSED_CLOSE_MS, late.resolve)
-  try {
-    await Promise.race([stream.close(), late.promise])
-  } catch {
-    // The stream was already closing. The abort below ends it in any case.
-  } finally {
-    cancel()
-    stream.abort(error)
-  }
+  // This fails if the stream was already closing. The abort ends it in any case.
+  await settleWithin(clock, REFUSED_CLOSE_MS, stream.close())
+  stream.abort(error)
 }
 
 function ed25519KeyOf(peer: PeerId): Uint8Array {
@@ -241,8 +236,4 @@ export function addressOf(connection: MessageStream): string {
  */
 export function hostOf(multiaddr: string): string {
   return multiaddr.split('/').slice(0, 3).join('/') || 'unknown'
-}
-
-function isEqual(one: Uint8Array, other: Uint8Array): boolean {
-  return one.byteLength === other.byteLength && one.every((byte, index) => byte === other[index])
 }

@@ -1,7 +1,7 @@
 import type { MessageStream } from '@libp2p/interface'
 import type { Clock } from '@mycelium/interface'
 import { EXCHANGE_BYTES_MAX, EXCHANGE_TIMEOUT_MS } from './constants.ts'
-import { addFrameHeader, createFrameReader } from './core/frames.ts'
+import { addFrameHeader, FrameBuffer } from './core/frames.ts'
 import { decodeServiceMessage, encodeServiceMessage } from './core/service-messages.ts'
 import type { ServiceMessage } from './core/service-messages.ts'
 import { ExchangeError } from './errors.ts'
@@ -84,7 +84,7 @@ export type Chunks = AsyncIterable<{ readonly byteLength: number; subarray(): Ui
 
 /** Reads the frames of one exchange, up to its limit of bytes. Reads must not overlap. */
 export class FrameSource {
-  readonly #reader = createFrameReader()
+  readonly #reader = new FrameBuffer()
   readonly #chunks: ReturnType<Chunks[typeof Symbol.asyncIterator]>
   #bytes = 0
 

@@ -1,6 +1,6 @@
 import type { MessageStream } from '@libp2p/interface'
 import type { Clock } from '@mycelium/interface'
-import { addFrameHeader, createFrameReader } from './core/frames.ts'
+import { addFrameHeader, FrameBuffer } from './core/frames.ts'
 import type {
   Handshake,
   HandshakeEffect,
@@ -56,7 +56,7 @@ class HandshakeRun {
   readonly #deps: HandshakeRunDeps
   readonly #stream: MessageStream
   readonly #init: HandshakeRunInit
-  readonly #reader = createFrameReader()
+  readonly #reader = new FrameBuffer()
   readonly #result = Promise.withResolvers<ProvenPeer>()
   #isOver = false
   #cancelTimer: () => void = () => undefined

@@ -7,20 +7,24 @@
  * authenticated as associated data. The checksum distinguishes damage from a wrong passphrase; it
  * does not protect against someone with write access.
  */
-import { createCipheriv, createDecipheriv, createHash } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import type { AbortOptions, Random } from '@mycelium/interface'
 import { createSystemRandom } from '@mycelium/interface/system'
 import { KEY_BYTES } from './constants.ts'
 import { Fields } from './core/fields.ts'
-import {
-  KeyFileDamagedError,
-  KeyFileForeignError,
-  PassphraseMissingError,
-  PassphraseWrongError,
-} from './disk-errors.ts'
+import { KeyFileDamagedError, KeyFileForeignError, PassphraseMissingError } from './disk-errors.ts'
 import { createSigner } from './ed25519.ts'
 import { DocumentError } from './errors.ts'
-import { COST_LOG2, COST_LOG2_MAX, COST_LOG2_MIN, deriveKey } from './passphrase.ts'
+import {
+  COST_LOG2,
+  COST_LOG2_MAX,
+  COST_LOG2_MIN,
+  readSealed,
+  seal,
+  type Sealed,
+  TAG_BYTES,
+  unseal,
+} from './passphrase.ts'
 import { areEqual, decodeCanonical, encodeCanonical } from './wire.ts'
 
 const MAGIC = Buffer.from('MYCELKEY')
@@ -28,9 +32,6 @@ const HEADER_BYTES = MAGIC.length + 32
 const VERSION = 1
 /** A key file has 150 to 300 bytes. */
 const KEY_FILE_BYTES_MAX = 1024
-const SALT_BYTES = 16
-const NONCE_BYTES = 12
-const TAG_BYTES = 16
 
 export type KeyKind = 'node-key' | 'network-key'
 const KINDS: readonly KeyKind[] = ['node-key', 'network-key']
@@ -77,18 +78,8 @@ export async function sealKeyFile(
   if (!isCost(costLog2)) {
     throw new RangeError(`costLog2: must be ${COST_LOG2_MIN}..${COST_LOG2_MAX} (got ${costLog2})`)
   }
-  const salt = random.bytes(SALT_BYTES)
-  const nonce = random.bytes(NONCE_BYTES)
-  const open = { version: VERSION, kind, publicKey, costLog2, salt, nonce }
-  const key = await deriveKey(passphrase, { salt, costLog2 }, options)
-  try {
-    const cipher = createCipheriv('aes-256-gcm', key, nonce)
-    cipher.setAAD(encodeCanonical(open))
-    const sealed = Buffer.concat([cipher.update(seed), cipher.final(), cipher.getAuthTag()])
-    return sealFile({ ...open, sealed: Uint8Array.from(sealed) })
-  } finally {
-    key.fill(0)
-  }
+  const open = { version: VERSION, kind, publicKey, costLog2 }
+  return sealFile(await seal(seed, open, { passphrase, random }, options))
 }
 
 /**
@@ -99,7 +90,7 @@ export async function sealKeyFile(
  */
 export function describeKeyFile(bytes: Uint8Array): KeyFileInfo {
   const { kind, publicKey, secret } = readFile(bytes)
-  return { kind, publicKey, isSealed: 'sealed' in secret }
+  return { kind, publicKey, isSealed: !(secret instanceof Uint8Array) }
 }
 
 /**
@@ -118,47 +109,21 @@ export async function openKeyFile(
 ): Promise<OpenedKey> {
   const { kind, publicKey, secret } = readFile(bytes)
   if (kind !== init.kind) throw new KeyFileForeignError(`a ${kind}, not a ${init.kind}`)
-  const isSealed = 'sealed' in secret
-  const seed = isSealed ? await unseal(secret, init.passphrase, options) : secret.seed
+  const { passphrase } = init
+  const isSealed = !(secret instanceof Uint8Array)
+  if (isSealed && passphrase === undefined) throw new PassphraseMissingError()
+  const seed = isSealed ? await unseal(secret, passphrase as string, options) : secret
   if (!areEqual(createSigner(seed).publicKey, publicKey)) {
     throw new KeyFileDamagedError('its public key is not that of its private key')
   }
   return { kind, publicKey, isSealed, seed }
 }
 
-interface Sealed {
-  readonly costLog2: number
-  readonly salt: Uint8Array
-  readonly nonce: Uint8Array
-  readonly sealed: Uint8Array
-  /** The associated data of the cipher. */
-  readonly open: Uint8Array
-}
-
 interface KeyFile {
   readonly kind: KeyKind
   readonly publicKey: Uint8Array
-  readonly secret: { readonly seed: Uint8Array } | Sealed
-}
-
-async function unseal(
-  { costLog2, salt, nonce, sealed, open }: Sealed,
-  passphrase: string | undefined,
-  options: AbortOptions,
-): Promise<Uint8Array> {
-  if (passphrase === undefined) throw new PassphraseMissingError()
-  const key = await deriveKey(passphrase, { salt, costLog2 }, options)
-  const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES })
-  decipher.setAAD(open)
-  decipher.setAuthTag(sealed.subarray(KEY_BYTES))
-  try {
-    const start = decipher.update(sealed.subarray(0, KEY_BYTES))
-    return Uint8Array.from(Buffer.concat([start, decipher.final()]))
-  } catch (cause) {
-    throw new PassphraseWrongError({ cause })
-  } finally {
-    key.fill(0)
-  }
+  /** The seed, or its encryption. */
+  readonly secret: Uint8Array | Sealed
 }
 
 function readFile(bytes: Uint8Array): KeyFile {
@@ -189,15 +154,10 @@ function readBody(fields: Fields): KeyFile {
   if (fields.has('seed')) {
     const seed = fields.bytes('seed', KEY_BYTES)
     fields.end()
-    return { kind, publicKey, secret: { seed } }
+    return { kind, publicKey, secret: seed }
   }
-  const costLog2 = fields.integer('costLog2', { min: COST_LOG2_MIN, max: COST_LOG2_MAX })
-  const salt = fields.bytes('salt', SALT_BYTES)
-  const nonce = fields.bytes('nonce', NONCE_BYTES)
-  const sealed = fields.bytes('sealed', KEY_BYTES + TAG_BYTES)
-  fields.end()
-  const open = encodeCanonical({ version, kind, publicKey, costLog2, salt, nonce })
-  return { kind, publicKey, secret: { costLog2, salt, nonce, sealed, open } }
+  const secret = readSealed(fields, { version, kind, publicKey }, KEY_BYTES + TAG_BYTES)
+  return { kind, publicKey, secret }
 }
 
 function sealFile(fields: Parameters<typeof encodeCanonical>[0]): Uint8Array {

@@ -2,6 +2,7 @@
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { AbortOptions } from '@mycelium/interface'
+import { ignoring } from '@mycelium/interface/errors'
 import {
   AUDIT_HEAD_BYTES_MAX,
   AUDIT_HEAD_NAME,
@@ -131,12 +132,9 @@ export function parseAuditHead(text: string): AuditHead | undefined {
 }
 
 async function readHead(folder: string): Promise<Uint8Array | undefined> {
-  try {
-    return await readBounded(join(folder, AUDIT_HEAD_NAME), AUDIT_HEAD_BYTES_MAX)
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    throw error
-  }
+  return await readBounded(join(folder, AUDIT_HEAD_NAME), AUDIT_HEAD_BYTES_MAX).catch(
+    ignoring('ENOENT'),
+  )
 }
 
 /** Reads at most `bytesMax`. A larger file is not ours, and fails its check. */

@@ -12,7 +12,7 @@ import { createSystemClock } from '@mycelium/interface/system'
 import { createLibp2p } from 'libp2p'
 import { afterEach, describe, expect, test } from 'vitest'
 import { HALF_OPEN_MAX, HALF_OPEN_PER_ADDRESS_MAX, HANDSHAKE_TIMEOUT_MS } from '../src/constants.ts'
-import { addFrameHeader, createFrameReader } from '../src/core/frames.ts'
+import { addFrameHeader, FrameBuffer } from '../src/core/frames.ts'
 import { decodeMessage, encodeMessage } from '../src/core/messages.ts'
 import { HANDSHAKE_PROTOCOL, hostOf } from '../src/connection-encrypter.ts'
 import { dial, isConnected, startNode, until } from './kit/libp2p-node.ts'
@@ -99,7 +99,7 @@ describe('a man in the middle with its own TLS keys', () => {
       }
       // The attacker dials the victim's peer, and forwards everything in both directions.
       void middle.dial(addressOf(first.libp2p)).catch(() => undefined)
-      const reader = createFrameReader()
+      const reader = new FrameBuffer()
       void outbound.promise.then((other) => {
         stream.addEventListener('message', ({ data }) => {
           reader.push(data.subarray())
@@ -141,7 +141,7 @@ describe('inside a valid TLS connection', () => {
     ]
     for (const bytes of garbage) {
       const attacker = await startAttacker((stream) => {
-        const reader = createFrameReader()
+        const reader = new FrameBuffer()
         stream.addEventListener('message', ({ data }) => {
           reader.push(data.subarray())
           const frame = reader.next()
@@ -178,7 +178,7 @@ describe('inside a valid TLS connection', () => {
     // Record what the member sends when it dials, then replay that to another member.
     const recorded: Uint8Array[] = []
     const listener = await startAttacker((stream) => {
-      const reader = createFrameReader()
+      const reader = new FrameBuffer()
       stream.addEventListener('message', ({ data }) => {
         reader.push(data.subarray())
         for (let one = reader.next(); one instanceof Uint8Array; one = reader.next()) {

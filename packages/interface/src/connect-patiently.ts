@@ -2,6 +2,7 @@
  * Node gives up on an address of a name for good when it turns to the next one. These functions do
  * not, and the lint rule `connect-patiently` requires one of them.
  */
+import { addAbortListener } from 'node:events'
 import { connect, type NetConnectOpts, type Socket } from 'node:net'
 import { CONNECTION_ATTEMPT_MS } from './constants.ts'
 
@@ -34,14 +35,12 @@ export async function openSocket(
     socket.on('connect', () => resolve(socket))
     socket.on('error', (error) => pending.delete(socket) && pending.size === 0 && reject(error))
   }
-  const abort = (): void => reject(signal?.reason)
   start(target)
-  signal?.addEventListener('abort', abort)
+  using _ = signal && addAbortListener(signal, () => reject(signal.reason))
   try {
     opened = await promise
     return opened
   } finally {
-    signal?.removeEventListener('abort', abort)
     for (const socket of pending) if (socket !== opened) socket.destroy()
   }
 }

@@ -65,6 +65,13 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }
 
+/** Returns a `catch` handler that turns errors with these codes into undefined. */
+export function ignoring(...codes: readonly string[]): (error: unknown) => undefined {
+  return (error) => {
+    if (!codes.includes((error as { readonly code?: string } | undefined)?.code ?? '')) throw error
+  }
+}
+
 /** Returns a caught value as an `Error`. Any other value becomes the message of a new one. */
 export function errorOf(error: unknown): Error {
   return error instanceof Error ? error : new Error(String(error))

@@ -3,7 +3,7 @@ import { checkFactory, checkType } from './arguments.ts'
 import type { AbortOptions, Clock, Defaulted, Logger, Revision } from './base.ts'
 import { keyRangeAfter } from './key-range.ts'
 import type { KeyRange, KeyValue, KeyValueState, ReadOptions } from './key-value-state.ts'
-import { withClock } from './system.ts'
+import { pause, withClock } from './system.ts'
 
 /** The delay before a mirror retries a failed read. */
 const RETRY_MS = 500
@@ -81,7 +81,7 @@ export class Mirror implements AsyncDisposable {
         })
         // If no replica answers either, the next round tries both again.
         if (mayReadStale) await this.#readAll({ signal, consistency: 'stale' }).catch(() => {})
-        await this.#pause(signal)
+        await pause(RETRY_MS, signal, this.#deps.clock)
       }
     }
   }
@@ -120,20 +120,6 @@ export class Mirror implements AsyncDisposable {
     if (current === undefined) this.#known.delete(key)
     else this.#known.set(key, current.modRevision)
     this.#init.changed(key, current)
-  }
-
-  async #pause(signal: AbortSignal): Promise<void> {
-    if (signal.aborted) return
-    const { clock } = this.#deps
-    const { promise, resolve } = Promise.withResolvers<void>()
-    const cancel = clock.schedule(clock.now() + RETRY_MS, resolve)
-    const abort = (): void => {
-      cancel()
-      resolve()
-    }
-    signal.addEventListener('abort', abort)
-    await promise
-    signal.removeEventListener('abort', abort)
   }
 }
 

@@ -16,6 +16,7 @@ export {
   type ConnectionFailuresDeps,
   type FailingConnection,
 } from './connection-failures.ts'
+export { isAnswering } from './is-answering.ts'
 
 /** Consecutive ports, including both ends. */
 export interface PortRange {

@@ -2,6 +2,11 @@
 export class Serial {
   #last: Promise<unknown> = Promise.resolve()
 
+  /** Resolves when the tasks that were given so far have ended. It never rejects. */
+  get idle(): Promise<unknown> {
+    return this.#last
+  }
+
   run<T>(work: () => Promise<T> | T): Promise<T> {
     const result = this.#last.then(work)
     // Only the caller sees a failure. Later tasks still run.

@@ -1,5 +1,5 @@
 /**
- * Joins two streams, so that a truncated one never looks complete.
+ * Joins two streams, so that a truncated one never looks complete, and reads streams.
  *
  * @packageDocumentation
  */
@@ -89,6 +89,22 @@ export async function* readHalfOpen(stream: Duplex): AsyncGenerator<Buffer, unde
   } finally {
     if (!stream.readableEnded) stream.destroy()
   }
+}
+
+/** Reads a stream to its end. Rejects with the result of `tooLong` as soon as it has more bytes. */
+export async function readWhole(
+  chunks: AsyncIterable<Uint8Array>,
+  bytesMax: number,
+  tooLong: () => Error,
+): Promise<Buffer> {
+  const parts: Uint8Array[] = []
+  let bytes = 0
+  for await (const chunk of chunks) {
+    bytes += chunk.length
+    if (bytes > bytesMax) throw tooLong()
+    parts.push(chunk)
+  }
+  return Buffer.concat(parts)
 }
 
 /** Closes a stream abnormally, with a reset in the case of plain TCP. */

@@ -1,15 +1,18 @@
 /**
- * The system clocks and random source, which factories use by default.
+ * The system clocks and random source, which factories use by default, and ways to wait and retry.
  *
  * @packageDocumentation
  */
 import { randomBytes, randomInt } from 'node:crypto'
+import { addAbortListener } from 'node:events'
 import type { Clock, MonotonicMs, Random } from './base.ts'
 import { createUptimeReader } from './uptime.ts'
 
+export { Alarm } from './alarm.ts'
 export { moveToBackground } from './background-process.ts'
 export { findProgram, missingPrograms, programDirectories } from './find-program.ts'
 export { guestNice } from './guest-nice.ts'
+export { PendingRequests } from './pending-requests.ts'
 export { readThreadTimes, type ThreadTimes } from './thread-times.ts'
 
 /** The maximum delay of `setTimeout`. A longer one would fire immediately. */
@@ -109,17 +112,59 @@ export async function pause(
   clock: Clock = createSystemClock(),
 ): Promise<void> {
   if (signal.aborted) return
-  await new Promise<void>((resolve) => {
-    const end = (): void => {
-      cancel()
-      resolve()
-    }
-    const cancel = clock.schedule(clock.now() + ms, () => {
-      signal.removeEventListener('abort', end)
-      resolve()
-    })
-    signal.addEventListener('abort', end, { once: true })
+  const { promise, resolve } = Promise.withResolvers<void>()
+  const cancel = clock.schedule(clock.now() + ms, resolve)
+  using _ = addAbortListener(signal, () => {
+    cancel()
+    resolve()
   })
+  await promise
+}
+
+/** Resolves with the result of `work`, or with undefined if it fails or takes longer than `ms`. */
+export async function settleWithin<Result>(
+  clock: Clock,
+  ms: number,
+  work: Promise<Result>,
+): Promise<Result | undefined> {
+  const { promise, resolve } = Promise.withResolvers<Result | undefined>()
+  const giveUp = (): void => resolve(undefined)
+  const cancel = clock.schedule(clock.now() + ms, giveUp)
+  work.then(resolve, giveUp)
+  return await promise.finally(cancel)
+}
+
+/** Says when {@link retry} repeats an attempt. Without limits it never gives up. */
+export interface RetryInit {
+  /** Returns true for the errors that another attempt may not meet. */
+  readonly isTransient: (error: unknown) => boolean
+  readonly triesMax?: number
+  /** A failure is final once this time has passed since the first attempt began. */
+  readonly msMax?: number
+  /** The pause between attempts. There is none by default. */
+  readonly pauseMs?: number
+  /** It is checked before each attempt, and ends a pause. */
+  readonly signal?: AbortSignal | undefined
+  readonly clock?: Clock
+}
+
+/** Repeats `attempt` while its errors are transient. Rejects with the last one. */
+export async function retry<Result>(
+  init: RetryInit,
+  attempt: () => Promise<Result> | Result,
+): Promise<Result> {
+  const { isTransient, triesMax = Infinity, msMax = Infinity, pauseMs } = init
+  const { signal = new AbortController().signal, clock = createSystemClock() } = init
+  const endsAt = clock.now() + msMax
+  for (let tries = 1; ; tries++) {
+    signal.throwIfAborted()
+    try {
+      return await attempt()
+    } catch (error) {
+      if (!isTransient(error) || tries >= triesMax || clock.now() >= endsAt) throw error
+    }
+    if (pauseMs !== undefined) await pause(pauseMs, signal, clock)
+  }
 }
 
 /** The time limit of {@link withTimeout}. */
@@ -168,10 +213,6 @@ export async function unlessAborted<Result>(
   const aborted = Promise.withResolvers<never>()
   const abort = (): void => aborted.reject(signal?.reason)
   if (signal?.aborted) abort()
-  signal?.addEventListener('abort', abort)
-  try {
-    return await Promise.race([aborted.promise, work])
-  } finally {
-    signal?.removeEventListener('abort', abort)
-  }
+  using _ = signal && addAbortListener(signal, abort)
+  return await Promise.race([aborted.promise, work])
 }

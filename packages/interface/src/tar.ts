@@ -5,6 +5,7 @@
  *
  * @packageDocumentation
  */
+import { concatBytes } from './bytes.ts'
 
 const BLOCK_BYTES = 512
 /** The size of the `name` and `linkname` fields of a ustar header. */
@@ -49,7 +50,7 @@ export function packTar(files: readonly TarFile[], mtime: number): Uint8Array {
     bytes,
     tarPadding(bytes.length),
   ])
-  return concat([...entries, new Uint8Array(TAR_END_BYTES)])
+  return concatBytes([...entries, new Uint8Array(TAR_END_BYTES)])
 }
 
 /**
@@ -99,7 +100,7 @@ export function paxHeader(header: Omit<TarHeader, 'device'>): Uint8Array {
   const records = encode(
     fields.map(([key, value]) => (value === undefined ? '' : paxRecord(key, value))).join(''),
   )
-  return concat([
+  return concatBytes([
     ustarHeader({ path: '', flag: 'x', mode: 0, size: records.length }),
     records,
     tarPadding(records.length),
@@ -121,14 +122,4 @@ function paxRecord(key: string, value: string | number): string {
 
 function encode(text: string): Uint8Array {
   return new TextEncoder().encode(text)
-}
-
-function concat(parts: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0))
-  let offset = 0
-  for (const part of parts) {
-    whole.set(part, offset)
-    offset += part.length
-  }
-  return whole
 }

@@ -5,6 +5,9 @@ import {
   createSystemClock,
   createSystemRandom,
   createUptimeClock,
+  retry,
+  type RetryInit,
+  settleWithin,
   unlessAborted,
   withClockAndRandom,
 } from '../src/system.ts'
@@ -102,4 +105,41 @@ describe('unlessAborted', () => {
     await expect(waiting).rejects.toBe('enough')
     await expect(unlessAborted(Promise.resolve(1), controller.signal)).rejects.toBe('enough')
   })
+})
+
+describe('retry', () => {
+  /** Returns how and when a call ends that succeeds at its tenth try. Timers fire at once. */
+  async function endOf(init: Partial<RetryInit>): Promise<[unknown, number]> {
+    let [now, tries] = [0, 0]
+    const schedule = (at: number, callback: () => void): (() => void) => {
+      now = at
+      queueMicrotask(callback)
+      return () => {}
+    }
+    const clock = { now: () => now, unixMs: () => 0, schedule }
+    const end = await retry({ isTransient: () => true, clock, ...init }, () =>
+      tries++ < 9 ? Promise.reject(new Error(`try ${tries}`)) : 'done',
+    ).catch((error: Error) => error.message)
+    return [end, now]
+  }
+
+  it('ends with a result, a final error, or the last error within its limits', async () => {
+    expect(await endOf({})).toEqual(['done', 0])
+    expect(await endOf({ isTransient: () => false })).toEqual(['try 1', 0])
+    expect(await endOf({ triesMax: 3, pauseMs: 10 })).toEqual(['try 3', 20])
+    expect(await endOf({ msMax: 30, pauseMs: 10 })).toEqual(['try 4', 30])
+  })
+
+  it('makes no attempt after an abort', async () => {
+    const stop = new AbortController()
+    const isTransient = (): boolean => (stop.abort(new Error('stopped')), true)
+    expect(await endOf({ isTransient, pauseMs: 10, signal: stop.signal })).toEqual(['stopped', 0])
+  })
+})
+
+it('settleWithin gives the result, or undefined for a failure and for a late one', async () => {
+  const clock = createSystemClock()
+  expect(await settleWithin(clock, 60_000, Promise.resolve(1))).toBe(1)
+  expect(await settleWithin(clock, 60_000, Promise.reject(new Error('no')))).toBeUndefined()
+  expect(await settleWithin(clock, 1, new Promise(() => {}))).toBeUndefined()
 })

@@ -4,6 +4,7 @@ import { Agent, request } from 'node:https'
 import type { AbortOptions } from '@mycelium/interface'
 import { checkReleasedOptions, type Shape } from '@mycelium/interface/arguments'
 import { connectPatiently } from '@mycelium/interface/net'
+import { readWhole } from '@mycelium/interface/streams'
 import { ANSWER_BYTES_MAX } from './constants.ts'
 import { type KubernetesObject, pathOf } from './core/objects.ts'
 import { KubernetesRefusedError, KubernetesUnreachableError, statusOf } from './errors.ts'
@@ -102,7 +103,7 @@ class HttpsClient implements KubernetesClient {
   async request<Answer>(method: string, path: string, options: RequestOptions = {}) {
     try {
       const answer = await this.#open(method, path, options)
-      const text = await readWhole(answer)
+      const text = await textOf(answer)
       return (answer.headers['content-type']?.includes('json') ? JSON.parse(text) : text) as Answer
     } catch (error) {
       throw failureOf(error, options)
@@ -137,7 +138,8 @@ class HttpsClient implements KubernetesClient {
     try {
       let rest: Buffer = Buffer.alloc(0)
       for await (const part of await this.#open('GET', path, options)) {
-        rest = bounded(Buffer.concat([rest, part as Buffer]))
+        rest = Buffer.concat([rest, part as Buffer])
+        if (rest.length > ANSWER_BYTES_MAX) throw tooLong()
         for (let end = rest.indexOf(NEWLINE); end >= 0; end = rest.indexOf(NEWLINE)) {
           yield JSON.parse(rest.toString('utf8', 0, end)) as Line
           rest = rest.subarray(end + 1)
@@ -181,24 +183,15 @@ class HttpsClient implements KubernetesClient {
     })
     const { statusCode = 0 } = answer
     if (statusCode < 300) return answer
-    throw new KubernetesRefusedError(statusCode, refusalIn(await readWhole(answer)))
+    throw new KubernetesRefusedError(statusCode, refusalIn(await textOf(answer)))
   }
 }
 
-async function readWhole(answer: IncomingMessage): Promise<string> {
-  const parts: Buffer[] = []
-  let length = 0
-  for await (const part of answer as AsyncIterable<Buffer>) {
-    parts.push(part)
-    length = bounded({ length: length + part.length }).length
-  }
-  return Buffer.concat(parts).toString()
+async function textOf(answer: IncomingMessage): Promise<string> {
+  return (await readWhole(answer, ANSWER_BYTES_MAX, tooLong)).toString()
 }
 
-function bounded<Read extends { readonly length: number }>(read: Read): Read {
-  if (read.length <= ANSWER_BYTES_MAX) return read
-  throw new RangeError(`its response has more than ${ANSWER_BYTES_MAX} bytes`)
-}
+const tooLong = (): Error => new RangeError(`its response has more than ${ANSWER_BYTES_MAX} bytes`)
 
 /** Extracts the message of a Status object. A proxy or a starting server may send any text. */
 function refusalIn(text: string): string {

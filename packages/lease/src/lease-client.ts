@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import { connect as connectSocket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import {
@@ -41,7 +42,7 @@ import type { HeldLease } from './held-lease.ts'
 import type { LeaseLink, LeaseLinkFactory } from './lease-link.ts'
 import { socketPathOf } from './socket-path.ts'
 import { UnixLink } from './unix-link.ts'
-import { decodeLeaseClientFrame, FrameSplitter } from './wire.ts'
+import { decodeLeaseClientFrame, createFrameSplitter } from './wire.ts'
 
 /** The default stop budget. Killing QEMU by signal takes milliseconds, even on a busy machine. */
 const STOP_BUDGET_MS = 20
@@ -299,17 +300,14 @@ class LinkedLeaseClient implements LeaseClient {
       timeoutMs === undefined
         ? undefined
         : this.#clock.schedule(this.#clock.now() + timeoutMs, late)
-    const abort = (): void => reject(signal?.reason)
-    const close = (): void => reject(this.#stopped.signal.reason)
-    signal?.addEventListener('abort', abort)
-    this.#stopped.signal.addEventListener('abort', close)
+    const { signal: stopped } = this.#stopped
+    using _aborted = signal && addAbortListener(signal, () => reject(signal.reason))
+    using _stopped = addAbortListener(stopped, () => reject(stopped.reason))
     try {
       return await promise
     } finally {
       end()
       cancel?.()
-      signal?.removeEventListener('abort', abort)
-      this.#stopped.signal.removeEventListener('abort', close)
     }
   }
 
@@ -334,10 +332,8 @@ class LinkedLeaseClient implements LeaseClient {
       wake.resolve()
       return reply.kind === 'refused'
     })
-    const abort = (): void => finish({ error: signal?.reason })
-    const close = (): void => finish({})
-    signal?.addEventListener('abort', abort)
-    this.#stopped.signal.addEventListener('abort', close)
+    using _aborted = signal && addAbortListener(signal, () => finish({ error: signal.reason }))
+    using _stopped = addAbortListener(this.#stopped.signal, () => finish({}))
     try {
       for (;;) {
         if (over !== undefined && 'error' in over) throw over.error
@@ -353,8 +349,6 @@ class LinkedLeaseClient implements LeaseClient {
       }
     } finally {
       end()
-      signal?.removeEventListener('abort', abort)
-      this.#stopped.signal.removeEventListener('abort', close)
     }
   }
 
@@ -412,7 +406,7 @@ class LinkedLeaseClient implements LeaseClient {
 
 /** @throws {LeaseFrameError} `ERR_LEASE_FRAME` */
 function releaseIn(message: Uint8Array): ReleaseRequest {
-  const [body, ...others] = new FrameSplitter().push(message)
+  const [body, ...others] = createFrameSplitter().push(message)
   const frame = body && decodeLeaseClientFrame(body)
   if (frame === undefined || 'cancel' in frame || frame.request.op !== 'release' || others.length) {
     throw new LeaseFrameError('it is not a single release request')

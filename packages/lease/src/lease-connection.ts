@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import { LeaseFrameError } from './errors.ts'
 import {
-  FrameSplitter,
+  createFrameSplitter,
   decodeLeaseClientFrame,
   encodeLeaseServerFrame,
   withLength,
@@ -28,7 +28,7 @@ export class LeaseConnection {
   readonly acquires: Map<string, number> = new Map()
   readonly #socket: Socket
   readonly #handlers: LeaseConnectionHandlers
-  readonly #splitter = new FrameSplitter()
+  readonly #splitter = createFrameSplitter()
   #error: LeaseFrameError | undefined
 
   constructor(socket: Socket, handlers: LeaseConnectionHandlers) {
@@ -57,7 +57,7 @@ export class LeaseConnection {
 
   #onData(chunk: Buffer): void {
     try {
-      for (const body of this.#splitter.push(chunk)) {
+      for (const body of [...this.#splitter.push(chunk)]) {
         if (this.#socket.destroyed) return
         const frame = decodeLeaseClientFrame(body)
         if (!('cancel' in frame)) this.#checkNew(frame.id)

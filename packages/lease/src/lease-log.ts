@@ -17,6 +17,7 @@ import type { FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { FolderSyncError, createWholeFile, removeUnfinished, writeAll } from '@mycelium/disk'
+import { ignoring } from '@mycelium/interface/errors'
 import { decode, encode } from 'cborg'
 import { forgettableNames } from './core/eviction.ts'
 import type { LeaseEntry } from './core/lease-entry.ts'
@@ -73,10 +74,7 @@ export class LeaseLog {
   static async open(folder: string): Promise<{ log: LeaseLog; recovery: LeaseLogRecovery }> {
     const path = join(folder, FILE_NAME)
     await removeUnfinished(folder, [FILE_NAME])
-    const bytes = await readFile(path).catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return undefined
-      throw error
-    })
+    const bytes = await readFile(path).catch(ignoring('ENOENT'))
     if (bytes === undefined) {
       const log = new LeaseLog(folder, await createFile(folder, []))
       return { log, recovery: { tornBytes: 0 } }

@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { chmod, mkdir, rm, stat } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import type { Server, Socket } from 'node:net'
@@ -137,17 +138,11 @@ class UnixLeaseServer implements LeaseServer {
     }
   }
 
-  #listen(): Promise<void> {
+  async #listen(): Promise<void> {
     const server = createServer((socket) => this.#accept(socket))
     this.#server = server
-    return new Promise((resolve, reject) => {
-      server.once('error', reject)
-      server.listen(this.socketPath, () => {
-        server.off('error', reject)
-        server.on('error', (error) => this.#logger?.log('error', 'lease:listen', { error }))
-        resolve()
-      })
-    })
+    await once(server.listen(this.socketPath), 'listening')
+    server.on('error', (error) => this.#logger?.log('error', 'lease:listen', { error }))
   }
 
   async #stop(): Promise<void> {
@@ -155,7 +150,7 @@ class UnixLeaseServer implements LeaseServer {
     this.#cancelTimer?.()
     const server = this.#server
     if (server?.listening === true) {
-      const closed = new Promise((resolve) => server.close(resolve))
+      const closed = server[Symbol.asyncDispose]()
       for (const connection of this.#connections) connection.destroy()
       await closed
     }

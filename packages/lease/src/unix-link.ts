@@ -3,7 +3,7 @@ import type { Clock } from '@mycelium/interface'
 import { LeaseFrameError } from './errors.ts'
 import type { LeaseLink, LeaseLinkHandlers } from './lease-link.ts'
 import {
-  FrameSplitter,
+  createFrameSplitter,
   decodeLeaseServerFrame,
   encodeLeaseClientFrame,
   withLength,
@@ -61,7 +61,7 @@ export class UnixLink implements LeaseLink {
 
   #open(): void {
     const stream = this.#connect()
-    const splitter = new FrameSplitter()
+    const splitter = createFrameSplitter()
     this.#stream = stream
     stream.once('connect', () => {
       this.#isUp = true
@@ -69,7 +69,7 @@ export class UnixLink implements LeaseLink {
     })
     stream.on('data', (chunk: Buffer) => {
       try {
-        for (const body of splitter.push(chunk)) {
+        for (const body of [...splitter.push(chunk)]) {
           if (stream.destroyed) return
           this.#handlers.onFrame(decodeLeaseServerFrame(body))
           this.#backoffMs = BACKOFF_MS_MIN

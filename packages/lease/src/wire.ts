@@ -4,6 +4,7 @@
  * allocated. Encoding is deterministic. On a byte stream each frame has a u32 big-endian length
  * prefix; other transports delimit frames themselves.
  */
+import { FrameSplitter } from '@mycelium/interface/bytes'
 import { decode, encode } from 'cborg'
 import type { LeaseView, NodeId } from '@mycelium/interface'
 import {
@@ -59,7 +60,7 @@ export function encodeLeaseServerFrame({ id, reply }: LeaseServerFrame): Uint8Ar
  * @throws {LeaseFrameError} `ERR_LEASE_FRAME`
  */
 export function decodeLeaseClientFrame(body: Uint8Array): LeaseClientFrame {
-  const map = new FieldReader(body, LEASE_FRAME_BYTES_MAX)
+  const map = new LeaseFields(body, LEASE_FRAME_BYTES_MAX)
   const id = map.integer('id', 0, Number.MAX_SAFE_INTEGER)
   const op = map.text('op', 16)
   if (op === 'cancel') {
@@ -72,7 +73,7 @@ export function decodeLeaseClientFrame(body: Uint8Array): LeaseClientFrame {
   return { id, request }
 }
 
-function readRequest(map: FieldReader, op: string, name: string): LeaseRequest {
+function readRequest(map: LeaseFields, op: string, name: string): LeaseRequest {
   if (op === 'read' || op === 'watch') return { op, name }
   const holder = map.nodeId('holder')
   const token = map.bytes('token', LEASE_TOKEN_BYTES, LEASE_TOKEN_BYTES)
@@ -104,14 +105,14 @@ function readRequest(map: FieldReader, op: string, name: string): LeaseRequest {
  * @throws {LeaseFrameError} `ERR_LEASE_FRAME`
  */
 export function decodeLeaseServerFrame(body: Uint8Array): LeaseServerFrame {
-  const map = new FieldReader(body, LEASE_FRAME_BYTES_MAX)
+  const map = new LeaseFields(body, LEASE_FRAME_BYTES_MAX)
   const id = map.integer('id', 0, Number.MAX_SAFE_INTEGER)
   const reply = readReply(map)
   map.end()
   return { id, reply }
 }
 
-function readReply(map: FieldReader): LeaseReply {
+function readReply(map: LeaseFields): LeaseReply {
   const kind = map.text('kind', 16)
   switch (kind) {
     case 'granted':
@@ -130,7 +131,7 @@ function readReply(map: FieldReader): LeaseReply {
   }
 }
 
-function readView(map: FieldReader): LeaseView {
+function readView(map: LeaseFields): LeaseView {
   const name = map.text('name', LEASE_NAME_BYTES_MAX)
   const epoch = map.big('epoch')
   const version = map.big('version')
@@ -162,7 +163,7 @@ export function encodeLeaseEntry({ prior, ...entry }: LeaseEntry): Uint8Array {
  * @throws {LeaseFrameError} `ERR_LEASE_FRAME`
  */
 export function decodeLeaseEntry(bytes: Uint8Array): LeaseEntry {
-  const map = new FieldReader(bytes, LEASE_ENTRY_BYTES_MAX)
+  const map = new LeaseFields(bytes, LEASE_ENTRY_BYTES_MAX)
   const name = map.text('name', LEASE_NAME_BYTES_MAX)
   const epoch = map.big('epoch')
   const version = map.big('version')
@@ -192,7 +193,7 @@ function encodeMap(fields: object): Uint8Array {
 }
 
 /** Reads and checks the fields of one CBOR map, each once. */
-class FieldReader {
+class LeaseFields {
   readonly #fields: Map<string, unknown>
 
   /** @throws {LeaseFrameError} `body` is too long, or not exactly one CBOR map */
@@ -295,37 +296,12 @@ export function withLength(body: Uint8Array): Uint8Array {
   return frame
 }
 
-/** Splits a byte stream into frame bodies, and buffers at most one incomplete frame. */
-export class FrameSplitter {
-  #rest: Uint8Array = new Uint8Array(0)
-
-  /**
-   * @returns the complete bodies, valid until the next call
-   * @throws {LeaseFrameError} a length is 0 or too large, which makes the stream unusable
-   */
-  push(chunk: Uint8Array): Uint8Array[] {
-    const bytes = this.#rest.length === 0 ? chunk : joined(this.#rest, chunk)
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-    const bodies: Uint8Array[] = []
-    let offset = 0
-    while (bytes.length - offset >= HEADER_BYTES) {
-      const length = view.getUint32(offset)
-      if (length === 0 || length > LEASE_FRAME_BYTES_MAX) {
-        throw new LeaseFrameError(`length ${length} is not in 1..${LEASE_FRAME_BYTES_MAX}`)
-      }
-      const end = offset + HEADER_BYTES + length
-      if (end > bytes.length) break
-      bodies.push(bytes.subarray(offset + HEADER_BYTES, end))
-      offset = end
-    }
-    this.#rest = bytes.slice(offset)
-    return bodies
+/** Splits a byte stream into frame bodies. It refuses a length of 0, and one that is too large. */
+export function createFrameSplitter(): FrameSplitter {
+  const bodyBytesOf = (header: DataView): number => {
+    const length = header.getUint32(0)
+    if (length > 0 && length <= LEASE_FRAME_BYTES_MAX) return length
+    throw new LeaseFrameError(`length ${length} is not in 1..${LEASE_FRAME_BYTES_MAX}`)
   }
-}
-
-function joined(first: Uint8Array, second: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(first.length + second.length)
-  bytes.set(first)
-  bytes.set(second, first.length)
-  return bytes
+  return new FrameSplitter({ headerBytes: HEADER_BYTES, bodyBytesOf })
 }

@@ -20,7 +20,7 @@ import type { LeaseServer } from '../src/lease-server.ts'
 import {
   decodeLeaseServerFrame,
   encodeLeaseClientFrame,
-  FrameSplitter,
+  createFrameSplitter,
   withLength,
 } from '../src/wire.ts'
 import { clock } from './real-clock.ts'
@@ -240,7 +240,7 @@ describe('limits and bad input', () => {
     const a = createClient('a')
     const held = await a.acquire('vm', { ttlMs: 60_000, record: empty })
     const socket = await connectRaw()
-    const cutter = new FrameSplitter()
+    const cutter = createFrameSplitter()
     const answered: number[] = []
     const two = Promise.withResolvers<void>()
     socket.on('data', (chunk: Buffer) => {

@@ -12,7 +12,7 @@ import {
 import type { LeaseReply, LeaseRequest } from '../src/core/lease-messages.ts'
 import type { LeaseEntry } from '../src/core/lease-entry.ts'
 import {
-  FrameSplitter,
+  createFrameSplitter,
   LEASE_ENTRY_BYTES_MAX,
   LEASE_FRAME_BYTES_MAX,
   decodeLeaseClientFrame,
@@ -255,13 +255,13 @@ describe('entries', () => {
 })
 
 describe('a length prefix', () => {
-  test('precedes a frame, and FrameSplitter strips it', () => {
+  test('precedes a frame, and createFrameSplitter strips it', () => {
     const body = encodeLeaseClientFrame({ cancel: 5 })
-    assert.deepEqual(new FrameSplitter().push(withLength(body)), [body])
+    assert.deepEqual([...createFrameSplitter().push(withLength(body))], [body])
   })
 })
 
-describe('FrameSplitter', () => {
+describe('createFrameSplitter', () => {
   test('finds the same frames however the input is split', async () => {
     const frames = fc.array(fc.uint8Array({ minLength: 1, maxLength: 40 }), { maxLength: 8 })
     await fc.assert(
@@ -273,7 +273,7 @@ describe('FrameSplitter', () => {
             return [head, body]
           }),
         )
-        const cutter = new FrameSplitter()
+        const cutter = createFrameSplitter()
         const found: Uint8Array[] = []
         let offset = 0
         for (const size of [...sizes, bytes.length]) {
@@ -292,10 +292,10 @@ describe('FrameSplitter', () => {
     for (const length of [0, LEASE_FRAME_BYTES_MAX + 1, 2 ** 32 - 1]) {
       const head = Buffer.alloc(HEAD_BYTES)
       head.writeUInt32BE(length)
-      assert.throws(() => new FrameSplitter().push(head), { code: 'ERR_LEASE_FRAME' })
+      assert.throws(() => [...createFrameSplitter().push(head)], { code: 'ERR_LEASE_FRAME' })
     }
     const full = Buffer.alloc(HEAD_BYTES + LEASE_FRAME_BYTES_MAX)
     full.writeUInt32BE(LEASE_FRAME_BYTES_MAX)
-    assert.equal(new FrameSplitter().push(full).length, 1)
+    assert.equal([...createFrameSplitter().push(full)].length, 1)
   })
 })

@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { chmod, rm } from 'node:fs/promises'
 import { createServer, type Server } from 'node:net'
 import { join } from 'node:path'
@@ -171,7 +172,7 @@ class VolumeServer implements ReleasingNbdServer {
     try {
       await rm(this.socketPath, { force: true }) // we hold the lock, so the socket is stale
       const server = createServer({ allowHalfOpen: true }, (socket) => this.accept(socket))
-      await listen(server, this.socketPath)
+      await once(server.listen(this.socketPath), 'listening')
       // Until this point the directory's mode kept other users out.
       await chmod(this.socketPath, 0o600)
       server.on('error', ({ message }) => this.#host.fault(message))
@@ -225,8 +226,7 @@ class VolumeServer implements ReleasingNbdServer {
 
   async #stop(): Promise<void> {
     await this.#starting?.catch(() => {})
-    const server = this.#server
-    const closed = server && new Promise((resolve) => server.close(resolve))
+    const closed = this.#server?.[Symbol.asyncDispose]()
     for (const connection of this.#connections) connection.end()
     await Promise.all([...this.#connections].map(({ ended }) => ended))
     await closed
@@ -248,16 +248,6 @@ function viewOf({ name, description = '', volume }: NbdExport): ExportView {
       return volume.sizeBytes // it may grow
     },
   }
-}
-
-function listen(server: Server, path: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject)
-    server.listen(path, () => {
-      server.off('error', reject)
-      resolve()
-    })
-  })
 }
 
 const NBD_SERVER_INIT: Shape<NbdServerInit> = {

@@ -2,6 +2,7 @@
  * The NBD wire format (big-endian), as specified in
  * https://github.com/NetworkBlockDevice/nbd/blob/master/doc/proto.md.
  */
+import { concatBytes, viewOf } from '@mycelium/interface/bytes'
 
 /** The error codes of replies, which are Linux `errno` values. */
 export const ERRORS = {
@@ -98,9 +99,6 @@ const ZEROES_BYTES = 124
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
-const viewOf = (bytes: Uint8Array): DataView =>
-  new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-
 /** Writes a safe integer as 64 bits. */
 function setUint64(view: DataView, at: number, value: number): void {
   view.setUint32(at, Math.floor(value / WORD))
@@ -163,13 +161,7 @@ export function encodeFields(...fields: readonly Field[]): Uint8Array {
     else setUint64(viewOf(part), 0, value)
     return part
   })
-  const bytes = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0))
-  let at = 0
-  for (const part of parts) {
-    bytes.set(part, at)
-    at += part.length
-  }
-  return bytes
+  return concatBytes(parts)
 }
 
 /** Returns the length of a string in UTF-8. */

@@ -3,6 +3,7 @@ import { readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { openPrivateFile, openPrivateFolder, readAll, replaceFile } from '@mycelium/disk'
 import { checkType } from '@mycelium/interface/arguments'
+import { ignoring } from '@mycelium/interface/errors'
 import { type DiskLog, LogCorruptError, LogIncompleteError, openDiskLog } from '@mycelium/raft'
 import { BLOB_NAME, PROCESS_ID } from './constants.ts'
 import type { ProcessStorage, ReplicaFiles } from './host-deps.ts'
@@ -66,10 +67,5 @@ async function openLog(folder: string): Promise<DiskLog> {
 }
 
 async function namesIn(folder: string): Promise<string[]> {
-  try {
-    return await readdir(folder)
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []
-    throw error
-  }
+  return (await readdir(folder).catch(ignoring('ENOENT'))) ?? []
 }

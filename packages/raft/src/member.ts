@@ -1,8 +1,9 @@
 /** The I/O shell of a member, which connects a {@link RaftDriver} to clock, disk and network. */
+import { addAbortListener } from 'node:events'
 import type { AbortOptions, Defaulted, Logger, NodeId } from '@mycelium/interface'
 import { ABORT_OPTIONS, checkFields, givenOptions } from '@mycelium/interface/arguments'
 import { TypedTarget } from '@mycelium/interface/events'
-import { withClockAndRandom } from '@mycelium/interface/system'
+import { Alarm, withClockAndRandom } from '@mycelium/interface/system'
 import { RaftDriver } from './core/driver.ts'
 import type { DriverPorts, DriverState, ProposalOutcome, ReadOutcome } from './core/driver-ports.ts'
 import { type RaftStatus, RawNode } from './core/raw-node.ts'
@@ -63,8 +64,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   /** True if a record was written in this turn. */
   #hasWritten = false
   #isApplyDeferred = false
-  #timerAt = Infinity
-  #cancelTimer: () => void = () => {}
+  readonly #alarm: Alarm
   #turns = 0
   #droppedMessages = 0
   #snapshotsTaken = 0
@@ -77,6 +77,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     this.#deps = deps
     this.#config = config
     this.#logger = logger
+    this.#alarm = new Alarm(clock, () => this.#turn())
     this.#relay = deps.thirdVoter && new WitnessRelay(deps.thirdVoter)
     const { group } = config
     this.#inbox = new PeerInbox({
@@ -206,7 +207,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
 
   #end(): void {
     this.#lifetime.abort()
-    this.#cancelTimer()
+    this.#alarm[Symbol.dispose]()
     void this.#links.close()
     const driver = this.#driver
     this.#driver = undefined
@@ -291,13 +292,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   #arm(driver: RaftDriver<Result>): void {
     const at = driver.nextDeadline
     // Keep an earlier timer: it finds nothing to do and sets the next one.
-    if (at === this.#timerAt || (at > this.#timerAt && !driver.skipsTimer)) return
-    this.#cancelTimer()
-    this.#timerAt = at
-    this.#cancelTimer = this.#deps.clock.schedule(at, () => {
-      this.#timerAt = Infinity
-      this.#turn()
-    })
+    if (at < this.#alarm.at || driver.skipsTimer) this.#alarm.set(at)
   }
 
   #ports(): DriverPorts<Result> {
@@ -433,14 +428,9 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     const { signal } = givenOptions('a Raft request', options, ABORT_OPTIONS)
     signal?.throwIfAborted()
     const { promise, resolve, reject } = Promise.withResolvers<Outcome>()
-    const onAbort = (): void => reject(signal?.reason)
-    signal?.addEventListener('abort', onAbort)
-    try {
-      start(resolve)
-      return await promise
-    } finally {
-      signal?.removeEventListener('abort', onAbort)
-    }
+    using _ = signal && addAbortListener(signal, () => reject(signal.reason))
+    start(resolve)
+    return await promise
   }
 
   transferLeadership(to: RaftId): void {

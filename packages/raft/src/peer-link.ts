@@ -1,4 +1,5 @@
 import type { Clock, MessageTransport, NodeId, Random } from '@mycelium/interface'
+import { Alarm } from '@mycelium/interface/system'
 import { inChunks } from './core/chunking.ts'
 import type { Message, MessageOf, RaftId } from './core/types.ts'
 import {
@@ -200,8 +201,12 @@ export class PeerLinks {
     if (this.#isClosed) return new Error('the member is stopping')
     const controller = new AbortController()
     queue.abort = controller
-    const idleTimeout = new IdleTimeout(this.#deps.clock, controller)
-    const { transport, group } = this.#deps
+    const { clock, transport, group } = this.#deps
+    using idle = new Alarm(clock, () =>
+      controller.abort(new Error(`no chunk was acknowledged in ${CHUNK_TIMEOUT_MS} ms`)),
+    )
+    const renew = (): void => idle.set(clock.now() + CHUNK_TIMEOUT_MS)
+    renew()
     const { signal } = controller
     const stream = this.#stream++
     const room = transport.messageBytesMax - OVERHEAD_BYTES
@@ -215,7 +220,7 @@ export class PeerLinks {
         const first = encodeChunkHead(group, { stream, number: number++, isLast, headLength })
         const one = transport
           .request(nodeOf(queue.to), [first, ...chunk.parts], { signal })
-          .then(() => idleTimeout.renew())
+          .then(renew)
         const settled = one.finally(() => inFlight.delete(settled))
         inFlight.add(settled)
         settled.catch(() => {}) // The code that awaits it handles the error.
@@ -227,7 +232,6 @@ export class PeerLinks {
       await Promise.allSettled(inFlight)
       return error ?? new Error('no reason was given')
     } finally {
-      idleTimeout.end()
       queue.abort = undefined
     }
   }
@@ -236,28 +240,4 @@ export class PeerLinks {
 function* after(head: Uint8Array, parts: Iterable<Uint8Array>): Iterable<Uint8Array> {
   yield head
   yield* parts
-}
-
-/** Aborts when no chunk has been acknowledged for {@link CHUNK_TIMEOUT_MS}. */
-class IdleTimeout {
-  readonly #clock: Clock
-  readonly #controller: AbortController
-  #cancel: () => void = () => {}
-
-  constructor(clock: Clock, controller: AbortController) {
-    this.#clock = clock
-    this.#controller = controller
-    this.renew()
-  }
-
-  renew(): void {
-    this.#cancel()
-    this.#cancel = this.#clock.schedule(this.#clock.now() + CHUNK_TIMEOUT_MS, () => {
-      this.#controller.abort(new Error(`no chunk was acknowledged in ${CHUNK_TIMEOUT_MS} ms`))
-    })
-  }
-
-  end(): void {
-    this.#cancel()
-  }
 }

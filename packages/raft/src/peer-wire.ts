@@ -2,6 +2,7 @@
  * The framing of transport messages between members: either a batch of one turn's Raft messages, or
  * a chunk of a message that is too long. Both start with their kind and the group's name.
  */
+import { equalBytes } from '@mycelium/interface/bytes'
 import { ByteReader, ByteWriter } from './core/bytes.ts'
 import type { Assembled, Chunk } from './core/reassembly.ts'
 import type { Message } from './core/types.ts'
@@ -71,10 +72,7 @@ export function decodeLong({ headLength, bytes }: Assembled): Message {
 function open(bytes: Uint8Array, kind: number, group: Uint8Array): ByteReader | undefined {
   const reader = new ByteReader(bytes, WIRE_BYTES_MAX)
   if (reader.number(CHUNK) !== kind) throw new WireError('unexpected kind of transport message')
-  const told = reader.view(GROUP_BYTES_MAX)
-  const isOurs =
-    told.byteLength === group.byteLength && told.every((byte, at) => byte === group[at])
-  return isOurs ? reader : undefined
+  return equalBytes(reader.view(GROUP_BYTES_MAX), group) ? reader : undefined
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { BulkChannel } from '@mycelium/interface'
+import { freeBuffer } from '@mycelium/interface/bytes'
 import { FILL_CHUNKS_IN_FLIGHT_MAX } from './constants.ts'
-import { freeBuffer } from './free-buffer.ts'
 
 /** Sends fill chunks with a bounded number in flight per channel, and frees their memory. */
 export class FillSender {

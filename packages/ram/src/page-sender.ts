@@ -1,10 +1,10 @@
 import type { BulkChannel } from '@mycelium/interface'
+import { freeBuffer } from '@mycelium/interface/bytes'
 import { FILL_CHUNKS_MAX } from './constants.ts'
 import type { EpochName } from './core/epoch.ts'
 import type { PrimaryEffect } from './core/primary-steps.ts'
 import type { EpochWriter, OutgoingEpoch } from './epoch-writer.ts'
 import { FillSender } from './fill-sender.ts'
-import { freeBuffer } from './free-buffer.ts'
 import type { PageSource } from './page-source.ts'
 
 /** Smaller chunks are left to the garbage collector. */

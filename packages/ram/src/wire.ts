@@ -17,6 +17,7 @@
  * | 48 | 8 | bytes of the payload before compression; 0 if it is not compressed |
  * | 56 | 8 | XXH3-64 of bytes 0 to 55 |
  */
+import { viewOf } from '@mycelium/interface/bytes'
 import {
   CHUNK_BYTES_MAX,
   HEAD_BYTES,
@@ -144,9 +145,6 @@ const NOT_COMPARED = 0xffff_ffff
 /** The flag of an ack or a hello. It goes in the index field, which older primaries ignore. */
 const FLAGGED = 1
 const VERSION_BYTES = 25
-
-export const viewOf = (bytes: Uint8Array): DataView =>
-  new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 
 /** Returns the type of a message without validating it, or undefined for any other bytes. */
 export function typeOf(bytes: Uint8Array): RamMessage['type'] | undefined {

@@ -1,5 +1,6 @@
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { freeBuffer } from '@mycelium/interface/bytes'
 import { messageOf } from '@mycelium/interface/errors'
 import { InPlaceSocket } from './in-place-socket.ts'
 import { NativeSocket } from './native-socket.ts'
@@ -186,10 +187,4 @@ function holdUntil(delay: Promise<void>, stream: WeakRef<Duplex>): void {
   }
   setHeld(true)
   void delay.then(() => setHeld(false))
-}
-
-/** Frees a buffer without waiting for garbage collection (see `bench channel`), emptying it. */
-function freeBuffer(bytes: Uint8Array): void {
-  const { buffer, byteLength } = bytes
-  if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0)
 }

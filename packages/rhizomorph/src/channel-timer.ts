@@ -1,4 +1,5 @@
 import type { Clock, MonotonicMs } from '@mycelium/interface'
+import { Alarm } from '@mycelium/interface/system'
 
 /** A timer is postponed at most this many times in each window. */
 const POSTPONEMENTS = { countMax: 8, windowMs: 250 } as const
@@ -9,30 +10,18 @@ const POSTPONEMENTS = { countMax: 8, windowMs: 250 } as const
  * postpones the deadline, so it stays and fires early.
  */
 export class ChannelTimer {
-  readonly #clock: Pick<Clock, 'schedule'>
-  readonly #fire: () => void
-  #armed: { readonly at: MonotonicMs; readonly cancel: () => void } | undefined
+  readonly #alarm: Alarm
   #windowEndsAt: MonotonicMs = -Infinity
   #postponements = 0
 
   constructor(clock: Pick<Clock, 'schedule'>, fire: () => void) {
-    this.#clock = clock
-    this.#fire = fire
+    this.#alarm = new Alarm(clock, fire)
   }
 
   /** Sets the deadline, or removes it. */
   set(at: MonotonicMs | undefined, now: MonotonicMs): void {
-    const armed = this.#armed
-    if (at === armed?.at) return
-    if (armed && at !== undefined && at > armed.at && !this.#mayPostpone(now)) return
-    armed?.cancel()
-    this.#armed = undefined
-    if (at === undefined) return
-    const cancel = this.#clock.schedule(at, () => {
-      this.#armed = undefined
-      this.#fire()
-    })
-    this.#armed = { at, cancel }
+    const isLater = at !== undefined && at > this.#alarm.at
+    if (!isLater || this.#mayPostpone(now)) this.#alarm.set(at)
   }
 
   #mayPostpone(now: MonotonicMs): boolean {

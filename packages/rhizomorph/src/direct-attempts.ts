@@ -1,4 +1,5 @@
 import type { Clock } from '@mycelium/interface'
+import { unlessAborted } from '@mycelium/interface/system'
 
 /** How many failed addresses are remembered. A forgotten one delays the fallback again. */
 export const FAILED_MAX = 1_024
@@ -53,23 +54,16 @@ export class DirectAttempts {
   /** Waits until all these addresses have failed. Rejects if one works or `signal` aborts. */
   async allFailed(addresses: () => readonly string[], signal: AbortSignal): Promise<void> {
     signal.throwIfAborted()
-    await new Promise<void>((resolve, reject) => {
-      const settle = (settled: () => void): void => {
-        this.#waiting.delete(check)
-        signal.removeEventListener('abort', abort)
-        settled()
-      }
-      const abort = (): void => settle(() => reject(signal.reason as Error))
-      const check = (worked?: string): void => {
-        const wanted = addresses()
-        if (wanted.every((address) => this.#failed.has(address))) return settle(resolve)
-        if (worked === undefined || !wanted.includes(worked)) return
-        settle(() => reject(new Error(`${worked} can be reached directly`)))
-      }
-      this.#waiting.add(check)
-      signal.addEventListener('abort', abort)
-      check()
-    })
+    const { promise, resolve, reject } = Promise.withResolvers<void>()
+    const check = (worked?: string): void => {
+      const wanted = addresses()
+      if (wanted.every((address) => this.#failed.has(address))) return resolve()
+      if (worked === undefined || !wanted.includes(worked)) return
+      reject(new Error(`${worked} can be reached directly`))
+    }
+    this.#waiting.add(check)
+    check()
+    await unlessAborted(promise, signal).finally(() => this.#waiting.delete(check))
   }
 
   #fail(address: string): void {

@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import {
   type AbortOptions,
   BulkClosedError,
@@ -123,8 +124,7 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
   async open(paths: readonly ChannelPath[], options: AbortOptions): Promise<void> {
     const { signal } = options
     signal?.throwIfAborted()
-    const abort = (): void => this.#step({ type: 'abort' })
-    signal?.addEventListener('abort', abort)
+    using _ = signal && addAbortListener(signal, () => this.#step({ type: 'abort' }))
     paths.slice(0, LINKS_MAX).forEach((path, number) => this.#paths.set(number, path))
     const now = this.#deps.clock.now()
     this.#execute(this.#session.start(now, [...this.#paths.values()]))
@@ -133,8 +133,6 @@ export class DuplexChannel extends TypedTarget<LinkedChannelEvents> implements L
     } catch (error) {
       signal?.throwIfAborted()
       throw error
-    } finally {
-      signal?.removeEventListener('abort', abort)
     }
   }
 

@@ -1,12 +1,11 @@
+import { addAbortListener } from 'node:events'
 import type { Session } from './core/session.ts'
 import type { SendTicket } from './send-ticket.ts'
 
-interface Flush {
+interface Flush extends PromiseWithResolvers<void> {
   /** The number of messages of each class that must be acknowledged. */
   readonly control: number
   readonly bulk: number
-  readonly resolve: () => void
-  readonly reject: (error: Error) => void
 }
 
 /** The `flush` calls that are waiting for earlier messages to be acknowledged. */
@@ -20,31 +19,19 @@ export class FlushQueue {
 
   async wait(signal: AbortSignal | undefined): Promise<void> {
     const { control, bulk } = this.#session.progress
-    await new Promise<void>((resolve, reject) => {
-      const settled = (): void => {
-        this.#flushes.delete(flush)
-        signal?.removeEventListener('abort', abort)
-      }
-      const abort = (): void => {
-        settled()
-        reject(signal?.reason as Error)
-      }
-      const flush: Flush = {
-        control: control.accepted,
-        bulk: bulk.accepted,
-        resolve: () => {
-          settled()
-          resolve()
-        },
-        reject: (error) => {
-          settled()
-          reject(error)
-        },
-      }
-      signal?.addEventListener('abort', abort)
-      this.#flushes.add(flush)
-      this.settle()
-    })
+    const flush = {
+      ...Promise.withResolvers<void>(),
+      control: control.accepted,
+      bulk: bulk.accepted,
+    }
+    using _ = signal && addAbortListener(signal, () => flush.reject(signal.reason))
+    this.#flushes.add(flush)
+    this.settle()
+    try {
+      await flush.promise
+    } finally {
+      this.#flushes.delete(flush)
+    }
   }
 
   /** Call when something may have been acknowledged. */

@@ -5,7 +5,7 @@ import { listenOnHosts, type ListenOnHostsInit, portOf } from '@mycelium/interfa
 import { GREETING_MAX } from './channel-acceptor.ts'
 import { LINKS_MAX } from './core/session-constants.ts'
 import { inAddress, isWebSocketAddress } from './introduction-wire.ts'
-import { closeServer, createTlsServer, type TlsInit } from './tls-sockets.ts'
+import { createTlsServer, type TlsInit } from './tls-sockets.ts'
 import type { WebSocketListener } from './web-socket-listener.ts'
 
 /** Options for accepting WebSocket links, for peers behind firewalls that allow only HTTP. */
@@ -162,6 +162,6 @@ class HostServers {
 
   async close(): Promise<void> {
     this.#isClosed = true
-    await Promise.all(this.#servers.map(async (server) => await closeServer(server)))
+    await Promise.all(this.#servers.map((server) => server[Symbol.asyncDispose]()))
   }
 }

@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import type { BulkMessage, BulkPriority } from '@mycelium/interface'
 
 /** Delivered messages that the consumer has not pulled. Bounded by the credit that the peer has. */
@@ -54,10 +55,7 @@ export class ReceiveQueue {
 
   /** Resolves at the next {@link push}, {@link end} or abort. For one waiter. */
   async changed(signal: AbortSignal | undefined): Promise<void> {
-    await new Promise<void>((resolve) => {
-      this.#wake = resolve
-      signal?.addEventListener('abort', this.#wake)
-    })
-    signal?.removeEventListener('abort', this.#wake)
+    using _ = signal && addAbortListener(signal, () => this.#wake())
+    await new Promise<void>((resolve) => (this.#wake = resolve))
   }
 }

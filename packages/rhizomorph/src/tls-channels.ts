@@ -1,4 +1,5 @@
 import type { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import type { Server } from 'node:net'
 import type { LinkSocket } from './link-socket.ts'
@@ -33,14 +34,7 @@ import { ProviderState } from './provider-state.ts'
 import { FINGERPRINT, fingerprintOf, type NodeCertificate } from './self-signed-certificate.ts'
 import { pathNameOf, type TlsAddress } from './tls-address.ts'
 import { TlsGuests, type TlsGuestsInit } from './tls-guests.ts'
-import {
-  closeServer,
-  createTlsServer,
-  dialTls,
-  listenOn,
-  refuse,
-  type TlsEngine,
-} from './tls-sockets.ts'
+import { createTlsServer, dialTls, refuse, type TlsEngine } from './tls-sockets.ts'
 
 const INIT: Shape<TlsChannelsInit & NodeCertificate> = {
   local: 'string',
@@ -240,7 +234,7 @@ class PinnedTls implements TlsChannels {
       (socket) => this.#take(socket),
     )
     this.#server = server
-    await listenOn(server, listen)
+    await once(server.listen(listen), 'listening')
     if (this.#state.isStopped) server.close()
   }
 
@@ -272,7 +266,7 @@ class PinnedTls implements TlsChannels {
 
   async #stop(): Promise<void> {
     const reason = new Error('the provider of the channel was stopped')
-    const closed = closeServer(this.#server)
+    const closed = this.#server?.[Symbol.asyncDispose]()
     for (const channel of this.#opened) channel.abort(reason)
     await Promise.all([this.#acceptor.stop(reason), this.#guests?.stop(reason)])
     await closed

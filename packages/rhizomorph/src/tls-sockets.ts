@@ -1,5 +1,6 @@
 /** Creates TLS 1.3 servers and client connections, with the addon or with `node:tls`. */
 import { constants } from 'node:crypto'
+import { addAbortListener } from 'node:events'
 import { createServer as createTcpServer, type Server, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { connect, createServer, type SecureContextOptions, type TLSSocket } from 'node:tls'
@@ -154,27 +155,6 @@ export function refuse(socket: Duplex): void {
   socket.destroy()
 }
 
-/** Rejects with the system's error when the address cannot be listened on. */
-export async function listenOn(
-  server: Server,
-  address: { readonly host: string; readonly port: number },
-): Promise<void> {
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject)
-    server.listen(address, () => {
-      server.removeListener('error', reject)
-      resolve()
-    })
-  })
-}
-
-export async function closeServer(server: Server | undefined): Promise<void> {
-  await new Promise<void>((resolve) => {
-    if (server?.listening !== true) resolve()
-    else server.close(() => resolve())
-  })
-}
-
 /**
  * Opens a connection whose peer has proven the key in its certificate, and lets `check` verify that
  * key. Rejects with the error of `check`, a system error, or the reason of `signal`.
@@ -190,8 +170,7 @@ export async function dialTls(
   // A TLS context costs more than a refused connection, so a dead peer must not cause one.
   const tcp = await openSocket({ ...target, noDelay: true }, { signal, isPaused: true })
   let link: NativeSocket | undefined
-  const abort = (): void => void (link ?? tcp).destroy(signal.reason as Error)
-  signal.addEventListener('abort', abort)
+  using _ = addAbortListener(signal, () => (link ?? tcp).destroy(signal.reason as Error))
   try {
     signal.throwIfAborted()
     const native = nativeInitOf(init)
@@ -204,8 +183,6 @@ export async function dialTls(
     refuse(link ?? tcp)
     signal.throwIfAborted()
     throw error
-  } finally {
-    signal.removeEventListener('abort', abort)
   }
 }
 

@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import { chmod, lstat, mkdir, unlink } from 'node:fs/promises'
 import { createServer, type Server, Socket } from 'node:net'
 import { join, resolve } from 'node:path'
@@ -121,7 +122,7 @@ class SocketFolder implements UnixChannels {
     this.#server = server
     await listen(server, path, this.#folder)
     await chmod(path, 0o600)
-    if (this.#state.isStopped) await closeServer(server)
+    if (this.#state.isStopped) await server[Symbol.asyncDispose]()
   }
 
   async stop(): Promise<void> {
@@ -130,7 +131,7 @@ class SocketFolder implements UnixChannels {
 
   async #stop(): Promise<void> {
     const reason = new Error('the provider of the channel was stopped')
-    const closed = this.#server === undefined ? undefined : closeServer(this.#server)
+    const closed = this.#server?.[Symbol.asyncDispose]()
     for (const channel of this.#opened) channel.abort(reason)
     await this.#acceptor.stop(reason)
     await closed
@@ -199,33 +200,13 @@ async function listen(server: Server, path: string, folder: string): Promise<voi
   })
 }
 
-async function closeServer(server: Server): Promise<void> {
-  await new Promise<void>((resolve) => {
-    server.close(() => resolve())
-  })
-}
-
 async function connectTo(socket: Socket, path: string, signal: AbortSignal): Promise<Socket> {
-  return await new Promise<Socket>((resolve, reject) => {
-    socket.connect({ path })
-    const abort = (): void => {
-      socket.destroy()
-      reject(signal.reason as Error)
-    }
-    const settled = (): void => {
-      signal.removeEventListener('abort', abort)
-      socket.removeListener('error', fail)
-    }
-    const fail = (error: Error): void => {
-      settled()
-      reject(error)
-    }
-    socket.once('error', fail)
-    socket.once('connect', () => {
-      settled()
-      resolve(socket)
-    })
-    if (signal.aborted) abort()
-    else signal.addEventListener('abort', abort)
+  const { promise, resolve, reject } = Promise.withResolvers<void>()
+  socket.once('error', reject).connect({ path }, resolve)
+  using _ = addAbortListener(signal, () => {
+    socket.destroy()
+    reject(signal.reason)
   })
+  await promise
+  return socket.off('error', reject)
 }

@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import { Duplex } from 'node:stream'
 import { connectPatiently } from '@mycelium/interface/net'
 import { WebSocket } from 'ws'
@@ -61,26 +62,19 @@ export async function dialWebSocket(address: string, signal: AbortSignal): Promi
 
 async function dialOnce(address: string, options: object, signal: AbortSignal): Promise<Duplex> {
   signal.throwIfAborted()
-  return await new Promise<Duplex>((resolve, reject) => {
-    const socket = new WebSocket(`${address}${WEB_SOCKET_PATH}`, {
-      ...options,
-      perMessageDeflate: false, // encrypted data does not compress
-      maxPayload: WEB_SOCKET_MESSAGE_BYTES_MAX,
-      // The outer TLS is not trusted with anything, because the link has its own TLS inside.
-      rejectUnauthorized: false,
-    })
-    const abort = (): void => {
-      reject(signal.reason as Error)
-      socket.terminate()
-    }
-    signal.addEventListener('abort', abort)
-    socket.on('error', (cause) => {
-      signal.removeEventListener('abort', abort)
-      reject(new Error(`${address}: ${cause.message}`, { cause }))
-    })
-    socket.once('open', () => {
-      signal.removeEventListener('abort', abort)
-      resolve(new WebSocketStream(socket))
-    })
+  const { promise, resolve, reject } = Promise.withResolvers<Duplex>()
+  const socket = new WebSocket(`${address}${WEB_SOCKET_PATH}`, {
+    ...options,
+    perMessageDeflate: false, // encrypted data does not compress
+    maxPayload: WEB_SOCKET_MESSAGE_BYTES_MAX,
+    // The outer TLS is not trusted with anything, because the link has its own TLS inside.
+    rejectUnauthorized: false,
   })
+  socket.on('error', (cause) => reject(new Error(`${address}: ${cause.message}`, { cause })))
+  socket.once('open', () => resolve(new WebSocketStream(socket)))
+  using _ = addAbortListener(signal, () => {
+    reject(signal.reason)
+    socket.terminate()
+  })
+  return await promise
 }

@@ -4,7 +4,7 @@ import { connect, createServer, type TLSSocket } from 'node:tls'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { ciphersFor } from '../src/ciphers.ts'
 import { createNodeCertificate } from '../src/self-signed-certificate.ts'
-import { createTlsServer, dialTls, listenOn, refuse } from '../src/tls-sockets.ts'
+import { createTlsServer, dialTls, refuse } from '../src/tls-sockets.ts'
 
 const HOST = '127.0.0.1'
 const [AES, CHACHA] = ['TLS_AES_128_GCM_SHA256', 'TLS_CHACHA20_POLY1305_SHA256']
@@ -36,7 +36,7 @@ describe.each(['native', 'node'] as const)('with the %s engine', (engine) => {
       (socket) => void socket.on('error', () => {}).end(),
     )
     onTestFinished(() => void server.close())
-    await listenOn(server, { host: HOST, port: 0 })
+    await once(server.listen({ host: HOST, port: 0 }), 'listening')
     const socket = connect({ ...PEER, host: HOST, port: (server.address() as AddressInfo).port })
     onTestFinished(() => refuse(socket))
     await once(socket, 'secureConnect')
@@ -46,7 +46,7 @@ describe.each(['native', 'node'] as const)('with the %s engine', (engine) => {
   it.each(CPUS)('%s dials links with the cipher that suits it', async (_, cpuInfo, cipher) => {
     const server = createServer(PEER)
     onTestFinished(() => void server.close())
-    await listenOn(server, { host: HOST, port: 0 })
+    await once(server.listen({ host: HOST, port: 0 }), 'listening')
     const accepted = once(server, 'secureConnection')
     const target = { host: HOST, port: (server.address() as AddressInfo).port }
     const init = { ...credentials, engine, ciphers: ciphersFor(cpuInfo) }

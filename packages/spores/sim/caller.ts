@@ -3,9 +3,9 @@
  * `client-session.ts`), and does with callbacks what `src/client` does with promises.
  */
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
+import { Alarm } from '@mycelium/interface/system'
 import type { Host } from '@mycelium/simulator'
 import type { LeaderSource } from '../src/client/ports.ts'
-import { WakeTimer } from '../src/client/wake-timer.ts'
 import { ClientSession, type CopyOutcome } from '../src/core/client/client-session.ts'
 import { LeaderSearch } from '../src/core/client/leader-search.ts'
 import type { Operation, PrimaryAnswer, PrimaryRequest } from '../src/core/protocol/model.ts'
@@ -61,7 +61,7 @@ export class SimCaller implements LeaderSource {
   readonly #deps: CallerDeps
   readonly #search: LeaderSearch
   readonly #session = new ClientSession()
-  readonly #timer: WakeTimer
+  readonly #timer: Alarm
   readonly #messages = new Map<number, Message>()
   readonly #batches = new Set<Batch>()
   readonly #followers = new Set<(leader: NodeId) => void>()
@@ -76,7 +76,7 @@ export class SimCaller implements LeaderSource {
     this.#deps = deps
     const { clock, random, incarnation } = deps.host
     this.#search = new LeaderSearch(random.fork('search'))
-    this.#timer = new WakeTimer(clock, () => this.#tick())
+    this.#timer = new Alarm(clock, () => this.#tick())
     this.#lastId = incarnation * ASKS_OF_ONE_LIFE
   }
 
@@ -113,7 +113,7 @@ export class SimCaller implements LeaderSource {
   /** Queues a call. Calls made in the same turn are sent together. */
   #begin(call: Call): void {
     this.#calls.push(call)
-    this.#timer.arm(call.deadline)
+    this.#timer.advance(call.deadline)
     this.#pumpSoon()
   }
 
@@ -140,7 +140,7 @@ export class SimCaller implements LeaderSource {
       },
     })
     this.#calls.unshift(question)
-    this.#timer.arm(deadline)
+    this.#timer.advance(deadline)
     this.#pumpSoon()
   }
 
@@ -201,7 +201,7 @@ export class SimCaller implements LeaderSource {
       })
     }
     const deadline = this.#search.nextDeadline()
-    if (deadline !== undefined) this.#timer.arm(deadline)
+    if (deadline !== undefined) this.#timer.advance(deadline)
   }
 
   #tell(): void {
@@ -224,7 +224,7 @@ export class SimCaller implements LeaderSource {
     const id = ++this.#lastId
     const until = this.#now + timeoutMs
     this.#messages.set(id, { target, until, answered })
-    this.#timer.arm(until)
+    this.#timer.advance(until)
     this.#deps.host.send(target, encodeFrame({ type: 'ask', id, requests }))
   }
 
@@ -247,7 +247,7 @@ export class SimCaller implements LeaderSource {
     while (this.#calls.length > 0 && this.#batches.size < BATCHES_MAX) {
       const target = this.leader
       if (target === undefined) return
-      if (now < this.#heldUntil) return this.#timer.arm(this.#heldUntil)
+      if (now < this.#heldUntil) return this.#timer.advance(this.#heldUntil)
       if (!this.#sendSome(target, now)) return
     }
   }
@@ -272,7 +272,7 @@ export class SimCaller implements LeaderSource {
     const checkAt = now + LEADER_SILENT_MS
     const batch: Batch = { target, calls, sentAt: now, checkAt, isOver: false }
     this.#batches.add(batch)
-    this.#timer.arm(checkAt)
+    this.#timer.advance(checkAt)
     this.#send(target, requests, BATCH_TIMEOUT_MS, (answers, group) => {
       if (batch.isOver) return
       if (answers === undefined) {
@@ -327,7 +327,7 @@ export class SimCaller implements LeaderSource {
     const now = this.#now
     for (const [id, message] of [...this.#messages]) {
       if (now < message.until) {
-        this.#timer.arm(message.until)
+        this.#timer.advance(message.until)
         continue
       }
       this.#messages.delete(id)
@@ -339,13 +339,13 @@ export class SimCaller implements LeaderSource {
         this.#seek()
         batch.checkAt = now + LEADER_SILENT_MS
       }
-      this.#timer.arm(batch.checkAt)
+      this.#timer.advance(batch.checkAt)
     }
     const open = [...this.#calls, ...[...this.#batches].flatMap(({ calls }) => calls)]
     for (const call of open) {
       if (call.isSettled) continue
       if (now >= call.deadline) call.giveUp()
-      else this.#timer.arm(call.deadline)
+      else this.#timer.advance(call.deadline)
     }
     if (this.#search.isSearching && (open.length > 0 || this.#followers.size > 0)) this.#seek()
     this.#pump()

@@ -3,8 +3,8 @@
  * loses power.
  */
 import type { NodeId, Random } from '@mycelium/interface'
+import { Alarm } from '@mycelium/interface/system'
 import type { Coverage, Trace, VirtualClock } from '@mycelium/simulator'
-import { Alarm } from '../src/alarm.ts'
 import {
   type DiskOperation,
   type DiskResult,

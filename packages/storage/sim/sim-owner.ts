@@ -1,6 +1,6 @@
 /** The real core of an owner, with its connections and lease. It is never told of a successor. */
 import type { NodeId } from '@mycelium/interface'
-import { Alarm } from '../src/alarm.ts'
+import { Alarm } from '@mycelium/interface/system'
 import type { Delegation, Outcome, OwnerEffect } from '../src/core/owner/owner-state.ts'
 import { type Operation, Owner, type OwnerInput } from '../src/core/owner/owner.ts'
 import type { Request } from '../src/core/messages.ts'

@@ -2,6 +2,7 @@
  * An owner reaches replicas through {@link DataPath}, and knows nothing of channels, frames or
  * files. The fast path, which bypasses it during a delegation, is in `native/`.
  */
+import { addAbortListener } from 'node:events'
 import type { NodeId } from '@mycelium/interface'
 import type { Reply, Request, SnapshotRequest } from './core/messages.ts'
 
@@ -81,14 +82,12 @@ export async function askOnce(
 ): Promise<Reply> {
   signal.throwIfAborted()
   const { promise, resolve, reject } = Promise.withResolvers<Reply>()
-  const abort = (): void => reject(signal.reason)
   const line = connect({ onLost: reject, onReply: (_, reply) => resolve(reply) })
-  signal.addEventListener('abort', abort)
+  using _ = addAbortListener(signal, () => reject(signal.reason))
   line.send(0, request)
   try {
     return await promise
   } finally {
-    signal.removeEventListener('abort', abort)
     line.close()
   }
 }

@@ -12,6 +12,7 @@
  * | 24 | 8 | length, or size |
  */
 import { VOLUME_EXTENTS_MAX } from '@mycelium/interface'
+import { viewOf } from '@mycelium/interface/bytes'
 import {
   BLOCK_BYTES,
   CHANGES_BYTES,
@@ -273,9 +274,6 @@ function replyOf(type: Reply['type'], fields: Fields): Reply {
       return { type, fault: oneOf(FAULTS, flag) }
   }
 }
-
-const viewOf = (bytes: Uint8Array): DataView =>
-  new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
 
 function oneOf<Value>(values: readonly Value[], index: number): Value {
   const value = values[index]

@@ -1,4 +1,5 @@
 import { type BulkChannel, BulkClosedError, type BulkMessage } from '@mycelium/interface'
+import { joinBytes } from '@mycelium/interface/bytes'
 import { errorOf } from '@mycelium/interface/errors'
 import { TaskFrameError } from './errors.ts'
 
@@ -132,19 +133,9 @@ class FrameAssembler {
     if (!isLast && part.length === 0) throw new TaskFrameError('a part without bytes')
     this.#parts.push(part)
     if (!isLast) return undefined
-    const whole = this.#parts.length === 1 ? part : joined(this.#parts, this.#length)
+    const whole = joinBytes(this.#parts)
     this.#parts = []
     this.#length = 0
     return whole
   }
-}
-
-function joined(parts: readonly Uint8Array[], length: number): Uint8Array {
-  const whole = new Uint8Array(length)
-  let at = 0
-  for (const part of parts) {
-    whole.set(part, at)
-    at += part.length
-  }
-  return whole
 }

@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import { type BulkChannel, type Clock, type Defaulted, type NodeId } from '@mycelium/interface'
 import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import { messageOf } from '@mycelium/interface/errors'
@@ -239,14 +240,9 @@ class ChannelDispatcher extends TypedTarget<TaskDispatcherEvents> implements Tas
     const task = ++this.#numbers
     const pending = { ...Promise.withResolvers<Outcome>(), module, input, demand }
     this.#tasks.set(task, pending)
-    const abort = (): void => this.#cancel(task, signal?.reason)
-    signal?.addEventListener('abort', abort, { once: true })
+    using _ = signal && addAbortListener(signal, () => this.#cancel(task, signal.reason))
     this.#step({ type: 'submit', task, demand })
-    try {
-      return await pending.promise
-    } finally {
-      signal?.removeEventListener('abort', abort)
-    }
+    return await pending.promise
   }
 
   #cancel(task: number, reason: unknown): void {

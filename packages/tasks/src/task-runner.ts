@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import { type AbortOptions, checkRange, type Clock, type Defaulted } from '@mycelium/interface'
 import { checkFactory, type Shape } from '@mycelium/interface/arguments'
 import { TypedTarget } from '@mycelium/interface/events'
@@ -169,13 +170,8 @@ class ThreadRunner extends TypedTarget<TaskRunnerEvents> implements SharedRunner
       ended: new AbortController(),
     }
     this.#enqueue(job)
-    const abort = (): void => this.#end(job, signal?.reason)
-    signal?.addEventListener('abort', abort, { once: true })
-    try {
-      return await job.promise
-    } finally {
-      signal?.removeEventListener('abort', abort)
-    }
+    using _ = signal && addAbortListener(signal, () => this.#end(job, signal.reason))
+    return await job.promise
   }
 
   async stop(): Promise<void> {

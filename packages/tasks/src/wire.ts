@@ -70,13 +70,13 @@ export function encodeRequesterFrame(frame: RequesterFrame): Uint8Array {
 
 /** @throws {TaskFrameError} `ERR_TASKS_FRAME` */
 export function decodeWorkerFrame(body: Uint8Array): WorkerFrame {
-  const map = new FieldReader(body)
+  const map = new TaskFields(body)
   const frame = readWorkerFrame(map)
   map.end()
   return frame
 }
 
-function readWorkerFrame(map: FieldReader): WorkerFrame {
+function readWorkerFrame(map: TaskFields): WorkerFrame {
   const type = map.text('type', 16)
   switch (type) {
     case 'offer':
@@ -107,7 +107,7 @@ function readWorkerFrame(map: FieldReader): WorkerFrame {
   }
 }
 
-function readOffer(map: FieldReader): WorkerOffer {
+function readOffer(map: TaskFields): WorkerOffer {
   const version = map.integer('version', 1)
   if (version !== PROTOCOL_VERSION) throw new TaskFrameError(`version ${version} is unknown`)
   return {
@@ -123,7 +123,7 @@ function readOffer(map: FieldReader): WorkerOffer {
 }
 
 function readCapability(value: unknown): Capability {
-  const map = new FieldReader(value)
+  const map = new TaskFields(value)
   const name = map.text('name', CAPABILITY_NAME_BYTES_MAX)
   const version = map.integer('version', 0)
   map.end()
@@ -132,13 +132,13 @@ function readCapability(value: unknown): Capability {
 
 /** @throws {TaskFrameError} `ERR_TASKS_FRAME` */
 export function decodeRequesterFrame(body: Uint8Array): RequesterFrame {
-  const map = new FieldReader(body)
+  const map = new TaskFields(body)
   const frame = readRequesterFrame(map)
   map.end()
   return frame
 }
 
-function readRequesterFrame(map: FieldReader): RequesterFrame {
+function readRequesterFrame(map: TaskFields): RequesterFrame {
   const type = map.text('type', 16)
   switch (type) {
     case 'module':
@@ -168,7 +168,7 @@ function readRequesterFrame(map: FieldReader): RequesterFrame {
 }
 
 /** Reads and validates the fields of one CBOR map, each once. */
-export class FieldReader {
+export class TaskFields {
   readonly #fields: Map<string, unknown>
 
   /** @throws {TaskFrameError} not exactly one CBOR map */
@@ -205,9 +205,9 @@ export class FieldReader {
     return value
   }
 
-  map(key: string): FieldReader {
+  map(key: string): TaskFields {
     const value = this.#take(key)
-    return new FieldReader(value instanceof Map ? value : undefined)
+    return new TaskFields(value instanceof Map ? value : undefined)
   }
 
   assignment(): number {

@@ -13,6 +13,7 @@ import {
   VolumeReadOnlyError,
 } from '@mycelium/interface'
 import { checkType } from '@mycelium/interface/arguments'
+import { Serial } from '@mycelium/interface/serial'
 import { matchesSum, HOLE, LOST, sumOf, ZERO } from './block-sums.ts'
 import {
   BLOCK_BYTES,
@@ -70,7 +71,7 @@ export class FileVolume implements BlockVolume {
   readonly #blocks = new RangeQueue()
   readonly #saving: NodeJS.Timeout
   #sizeBytes: number
-  #resizing: Promise<unknown> = Promise.resolve()
+  readonly #resizing = new Serial()
   #inFlight = 0
   #onIdle: (() => void) | undefined
   #closing: Promise<void> | undefined
@@ -204,7 +205,7 @@ export class FileVolume implements BlockVolume {
   async resize(sizeBytes: number, options?: AbortOptions): Promise<void> {
     checkType('sizeBytes', sizeBytes, 'number')
     await this.#run(options, true, async () => {
-      const resizing = this.#resizing.then(async () => {
+      const resizing = this.#resizing.run(async () => {
         if (!(sizeBytes >= this.#sizeBytes && sizeBytes % BLOCK_BYTES === 0)) {
           throw new RangeError(
             `sizeBytes must be a multiple of ${BLOCK_BYTES} and at least ${this.#sizeBytes}, ` +
@@ -214,7 +215,6 @@ export class FileVolume implements BlockVolume {
         await this.#image.resize(sizeBytes)
         this.#sizeBytes = sizeBytes
       })
-      this.#resizing = resizing.catch(() => {})
       await resizing
     })
   }

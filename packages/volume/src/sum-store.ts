@@ -1,3 +1,4 @@
+import { Serial } from '@mycelium/interface/serial'
 import { isSealed, LOST, sealOf, sumOf, type SumPage, UNTOUCHED, DIRTY } from './block-sums.ts'
 import { BLOCK_BYTES, PAGE_BYTES, REGION_BLOCKS, REGION_BYTES, REGIONS_MAX } from './constants.ts'
 import { SharedSync } from './shared-sync.ts'
@@ -56,9 +57,9 @@ export class SumStore {
   readonly #syncSums: SharedSync
   readonly #regions = new Map<number, Region>()
   readonly #loading = new Map<number, Promise<void>>()
-  #summing: Promise<void> = Promise.resolve()
+  readonly #summing = new Serial()
   #makingRoom: Promise<void> | undefined
-  #saving: Promise<void> = Promise.resolve()
+  readonly #saving = new Serial()
 
   constructor(init: SumStoreInit) {
     this.#init = init
@@ -182,7 +183,7 @@ export class SumStore {
    * Recomputes a region's checksums. Regions take turns, since each needs a buffer for all blocks.
    */
   #recompute(index: number, page: SumPage): Promise<void> {
-    const summing = this.#summing.then(async () => {
+    return this.#summing.run(async () => {
       const blocks = new Uint8Array(REGION_BYTES)
       await this.#init.image.read(blocks, index * REGION_BYTES)
       for (let at = 0; at < REGION_BLOCKS; at++) {
@@ -190,8 +191,6 @@ export class SumStore {
         page[at + 1] = sumOf(block)
       }
     })
-    this.#summing = summing.catch(() => {})
-    return summing
   }
 
   /** Evicts regions that were not used recently, and first saves their checksums if necessary. */
@@ -232,9 +231,7 @@ export class SumStore {
   }
 
   save(regions: readonly Region[]): Promise<void> {
-    const saving = this.#saving.then(() => this.#save(regions))
-    this.#saving = saving.catch(() => {})
-    return saving
+    return this.#saving.run(() => this.#save(regions))
   }
 
   async #save(regions: readonly Region[]): Promise<void> {

@@ -24,6 +24,7 @@ import {
   readToken,
   renderTable,
 } from '@mycelium/component/cli'
+import { ignoring } from '@mycelium/interface/errors'
 import { type Action, type Named, runCommand } from './client.ts'
 import { decodeToken } from './tokens.ts'
 
@@ -117,9 +118,6 @@ export const list: Action = async (options, { typed }) => {
 }
 
 async function namesOf(options: NodeOptions): Promise<string[]> {
-  const names = await readdir(contextsFolderOf(options)).catch((error: unknown) => {
-    if (codeOf(error) !== 'ENOENT') throw error
-    return []
-  })
+  const names = (await readdir(contextsFolderOf(options)).catch(ignoring('ENOENT'))) ?? []
   return names.filter((name) => !name.includes('.')).sort()
 }

@@ -3,6 +3,7 @@ import type { GuestFiles, QemuAccelerator, QemuProbe } from '@mycelium/endophyte
 import { guestKernelArguments } from '@mycelium/images'
 import type { Clock } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
+import { pause } from '@mycelium/interface/system'
 import type { HostEvent } from '../internal/host-protocol.ts'
 import { Cluster } from './cluster.ts'
 import { EventLog } from './event-log.ts'
@@ -360,22 +361,10 @@ export class Demo implements AsyncDisposable {
     return AbortSignal.any([signal, this.#broken.signal, AbortSignal.timeout(PATIENCE_MS + ms)])
   }
 
-  #wait(ms: number): Promise<void> {
-    const {
-      clock,
-      context: { signal },
-    } = this.#deps
-    return new Promise((resolve, reject) => {
-      const cancel = clock.schedule(clock.now() + ms, resolve)
-      signal.addEventListener(
-        'abort',
-        () => {
-          cancel()
-          reject(signal.reason as Error)
-        },
-        { once: true },
-      )
-    })
+  async #wait(ms: number): Promise<void> {
+    const { clock, context } = this.#deps
+    await pause(ms, context.signal, clock)
+    context.signal.throwIfAborted()
   }
 
   /** Returns a random number below `bound`, from a linear congruential generator (Knuth, MMIX). */

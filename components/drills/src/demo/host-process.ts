@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import { type EndophyteEvents, type EpochReport } from '@mycelium/endophyte'
 import { parseGuestTick } from '@mycelium/images'
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
@@ -85,38 +86,22 @@ export class HostProcess {
    * Waits until `find` returns a value. Rejects if the host ends first, or if `signal` aborts.
    * After a timeout the message says that `what` did not happen.
    */
-  until<T>(
+  async until<T>(
     find: () => T | undefined | false,
     signal: AbortSignal,
     what = 'what was waited for',
   ): Promise<T> {
-    return new Promise((resolve, reject) => {
-      const settle = (act: () => void): void => {
-        this.#changed.delete(check)
-        signal.removeEventListener('abort', check)
-        act()
-      }
-      const check = (): void => {
-        const found = find()
-        if (found !== undefined && found !== false)
-          settle(() => {
-            resolve(found)
-          })
-        else if (signal.aborted)
-          settle(() => {
-            reject(this.#late(signal.reason as Error, what))
-          })
-        else if (this.ending !== undefined) {
-          const { text } = this.ending
-          settle(() => {
-            reject(new Error(`${this.id}: ${text}`))
-          })
-        }
-      }
-      this.#changed.add(check)
-      signal.addEventListener('abort', check)
-      check()
-    })
+    const { promise, resolve, reject } = Promise.withResolvers<T>()
+    const check = (): void => {
+      const found = find()
+      if (found !== undefined && found !== false) resolve(found)
+      else if (signal.aborted) reject(this.#late(signal.reason as Error, what))
+      else if (this.ending !== undefined) reject(new Error(`${this.id}: ${this.ending.text}`))
+    }
+    this.#changed.add(check)
+    using _ = addAbortListener(signal, check)
+    check()
+    return await promise.finally(() => this.#changed.delete(check))
   }
 
   #late(reason: Error, what: string): Error {

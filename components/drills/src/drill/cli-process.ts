@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process'
+import { addAbortListener } from 'node:events'
 import { finished } from 'node:stream/promises'
 
 /** How much of the end of a child's standard error is kept, to explain its exit. */
@@ -77,20 +78,12 @@ export class CliProcess {
 
   /** Resolves with its output. Rejects unless it exits with 0. An abort kills the process. */
   async result(signal: AbortSignal): Promise<string> {
-    const onAbort = (): void => {
-      this.kill()
-    }
-    signal.addEventListener('abort', onAbort)
-    if (signal.aborted) onAbort()
-    try {
-      const ended = await this.exited
-      signal.throwIfAborted()
-      await this.#closed
-      if (ended !== 0) throw new Error(`it ended with ${ended}: ${this.complaint}`)
-      return this.#output
-    } finally {
-      signal.removeEventListener('abort', onAbort)
-    }
+    using _ = addAbortListener(signal, () => this.kill())
+    const ended = await this.exited
+    signal.throwIfAborted()
+    await this.#closed
+    if (ended !== 0) throw new Error(`it ended with ${ended}: ${this.complaint}`)
+    return this.#output
   }
 
   kill(): void {

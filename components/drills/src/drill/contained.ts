@@ -1,5 +1,6 @@
 /** Runs drills in their own PID namespace, so that no process can outlive them. */
 import { spawnSync } from 'node:child_process'
+import { addAbortListener } from 'node:events'
 import { NotReadyError } from '@mycelium/component'
 import { probeQemu } from '@mycelium/endophyte'
 import { makeImage } from '@mycelium/vms'
@@ -151,14 +152,12 @@ export async function drillContained<Drill extends Name>(
     },
     { ...ownProgram(), prefix: [...container(), ...INIT] },
   )
-  const abort = (): void => reject(signal.reason as Error)
-  signal.addEventListener('abort', abort)
+  using _ = addAbortListener(signal, () => reject(signal.reason as Error))
   void child.exited.then(() => reject(new Error(`the drill ended: ${child.complaint}`)))
   try {
     child.tell(command)
     return await promise
   } finally {
-    signal.removeEventListener('abort', abort)
     await child.stop()
   }
 }

@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { createWriteStream } from 'node:fs'
 import { finished } from 'node:stream/promises'
 import { ExistsError } from '@mycelium/component'
@@ -29,11 +30,8 @@ export async function openHistory(path: string | undefined): Promise<History> {
 
 async function createFile(path: string) {
   const stream = createWriteStream(path, { flags: 'wx', mode: 0o600 })
-  await new Promise<void>((resolve, reject) => {
-    stream.once('open', () => resolve())
-    stream.once('error', (cause: NodeJS.ErrnoException) => {
-      reject(cause.code === 'EEXIST' ? new ExistsError(path, { cause }) : cause)
-    })
+  await once(stream, 'open').catch((cause: NodeJS.ErrnoException) => {
+    throw cause.code === 'EEXIST' ? new ExistsError(path, { cause }) : cause
   })
   return stream
 }

@@ -1,4 +1,4 @@
-import { once } from 'node:events'
+import { addAbortListener, once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 
 /** The timeout for the first response. A guest that is still booting may drop the request. */
@@ -26,8 +26,7 @@ export class Postgres {
   ): Promise<Postgres> {
     const socket = connect({ ...address, noDelay: true })
     const limit = AbortSignal.any([signal, AbortSignal.timeout(GREETING_MS_MAX)])
-    const end = (): void => void socket.destroy(limit.reason as Error)
-    limit.addEventListener('abort', end)
+    using _ = addAbortListener(limit, () => socket.destroy(limit.reason as Error))
     try {
       await once(socket, 'connect', { signal: AbortSignal.timeout(connectMs) })
       const postgres = new Postgres(socket)
@@ -37,8 +36,6 @@ export class Postgres {
     } catch (error) {
       socket.destroy()
       throw error
-    } finally {
-      limit.removeEventListener('abort', end)
     }
   }
 

@@ -1,3 +1,5 @@
+import { once } from 'node:events'
+
 /**
  * Returns a signal that aborts with `signal`, or when the IPC channel to the parent closes.
  *
@@ -19,8 +21,5 @@ export function tellParent(event: object): void {
 
 /** Resolves when `signal` aborts. */
 export async function aborted(signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return
-  await new Promise<void>((resolve) => {
-    signal.addEventListener('abort', () => resolve(), { once: true })
-  })
+  if (!signal.aborted) await once(signal, 'abort')
 }

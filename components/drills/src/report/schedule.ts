@@ -1,4 +1,5 @@
 /** Runs the parts of a report one after another, within a fixed time. */
+import { addAbortListener } from 'node:events'
 import { messageOf } from '@mycelium/interface/errors'
 import { unlessAborted } from '@mycelium/interface/system'
 import { type HardwareReport, type Part, type Reason, REASONS } from '../core/hardware-report.ts'
@@ -57,8 +58,9 @@ export class Schedule {
     const [late, cleanup] = [new AbortController(), new AbortController()]
     const signal = AbortSignal.any([ended, late.signal])
     const timers = [setTimeout(() => late.abort(), Math.max(ms, 0))]
-    const allowCleanup = (): void => void timers.push(setTimeout(() => cleanup.abort(), cleanupMs))
-    signal.addEventListener('abort', allowCleanup)
+    using _ = addAbortListener(signal, () =>
+      timers.push(setTimeout(() => cleanup.abort(), cleanupMs)),
+    )
     try {
       if (ms <= 0) throw new UnmeasurableError('out-of-time')
       return await unlessAborted(work({ signal, cleanup: cleanup.signal }), cleanup.signal)
@@ -70,7 +72,6 @@ export class Schedule {
       note(`  not measured: ${messageOf(error)}`)
       return null
     } finally {
-      signal.removeEventListener('abort', allowCleanup)
       for (const timer of timers) clearTimeout(timer)
     }
   }

@@ -1,5 +1,6 @@
 /** Asks this machine's name servers what clients get for a certificate's names. */
 import { Resolver } from 'node:dns/promises'
+import { addAbortListener } from 'node:events'
 import { codeOf } from '@mycelium/component'
 import type { Clock } from '@mycelium/interface'
 import type { CertificateState } from '../core/schedule.ts'
@@ -31,28 +32,23 @@ export async function checkNames(
   const { names, validFrom = 0, unresolved = [], leftRecords: known = [] } = found
   signal.throwIfAborted()
   const resolver = new Resolver(PATIENCE)
-  const cancel = (): void => resolver.cancel()
-  signal.addEventListener('abort', cancel)
-  try {
-    const zones = await zonesOf(resolver, names[0] ?? '')
-    if (!zones.some(hasRecords)) return { unresolved: zones.every(isDenial) ? [] : unresolved }
-    const addresses = await Promise.all(names.map((name) => answerOf(resolver.resolve4(name))))
-    // A cached denial of the TXT record would delay the next order, so it is asked for only if it
-    // may be hiding the name, or soon after an order. An interrupted order is always repeated.
-    const isRecent = !isForced && clock.unixMs() - validFrom < RECENT_MS
-    const suspects = names
-      .filter((_, index) => isRecent || addresses[index] === 'no-data')
-      .map((name) => `_acme-challenge.${name}`)
-    const records = [...new Set([...known, ...suspects])]
-    const areLeft = await Promise.all(records.map((record) => holdsProof(resolver, record)))
-    return {
-      unresolved: names.filter((name, index) =>
-        addresses[index] === 'unknown' ? unresolved.includes(name) : isDenial(addresses[index]),
-      ),
-      leftRecords: records.filter((record, index) => areLeft[index] ?? known.includes(record)),
-    }
-  } finally {
-    signal.removeEventListener('abort', cancel)
+  using _ = addAbortListener(signal, () => resolver.cancel())
+  const zones = await zonesOf(resolver, names[0] ?? '')
+  if (!zones.some(hasRecords)) return { unresolved: zones.every(isDenial) ? [] : unresolved }
+  const addresses = await Promise.all(names.map((name) => answerOf(resolver.resolve4(name))))
+  // A cached denial of the TXT record would delay the next order, so it is asked for only if it
+  // may be hiding the name, or soon after an order. An interrupted order is always repeated.
+  const isRecent = !isForced && clock.unixMs() - validFrom < RECENT_MS
+  const suspects = names
+    .filter((_, index) => isRecent || addresses[index] === 'no-data')
+    .map((name) => `_acme-challenge.${name}`)
+  const records = [...new Set([...known, ...suspects])]
+  const areLeft = await Promise.all(records.map((record) => holdsProof(resolver, record)))
+  return {
+    unresolved: names.filter((name, index) =>
+      addresses[index] === 'unknown' ? unresolved.includes(name) : isDenial(addresses[index]),
+    ),
+    leftRecords: records.filter((record, index) => areLeft[index] ?? known.includes(record)),
   }
 }
 

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import type { DiskFaultKind, Finding } from '@mycelium/component'
 import { SHARED_FINDINGS } from '@mycelium/component/core'
 import { diskRefusalOf } from '@mycelium/disk'
+import { ignoring } from '@mycelium/interface/errors'
 import { type DiskCheck, DiskState } from '../core/health/disk-state.ts'
 import { FINDINGS } from '../core/health/findings.ts'
 
@@ -79,9 +80,7 @@ async function checkDisk(folder: string): Promise<DiskCheck<DiskFaultKind>> {
     await using key = await open(join(folder, 'identity', 'node-key'), 'r')
     // Linux takes write access to the file system before it looks the name up (`do_unlinkat` in
     // fs/namei.c). So this fails on a read-only file system, and waits on a frozen one.
-    await unlink(join(folder, 'no-such-file')).catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== 'ENOENT') throw error
-    })
+    await unlink(join(folder, 'no-such-file')).catch(ignoring('ENOENT'))
     // The file is clean, so this writes nothing. It sends the device a cache flush, and fails on a
     // file system that has shut down after errors.
     await key.datasync()

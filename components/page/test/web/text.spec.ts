@@ -22,6 +22,10 @@ it('keeps the letter case of a name at the start of a sentence', () => {
 })
 
 it('formats sizes and durations', () => {
-  expect([0, 1_536, 2 ** 38].map(bytesText)).toEqual(['0 B', '1.5 KiB', '256 GiB'])
+  expect([0, 1_536, 2 ** 38].map((bytes) => bytesText(bytes))).toEqual([
+    '0 B',
+    '1.5 KiB',
+    '256 GiB',
+  ])
   expect([0.44, 612, 1_250, 3e8].map(durationText)).toEqual(['0.4 ms', '612 ms', '1.3 s', '3 days'])
 })

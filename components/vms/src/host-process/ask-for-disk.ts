@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import { type AttachedDisk, DiskError, type DiskRequest } from '@mycelium/endophyte'
 import type { BulkChannelProvider, Clock } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
@@ -109,7 +110,7 @@ async function askOnce(
 ): Promise<AttachedDisk | Extract<VolumeResponse, { readonly type: 'refused' }>> {
   const channel = await near.open(DAEMON, diskPurpose(vm), { signal })
   const end = (): void => channel.abort(new Error('the disk is not wanted any more'))
-  signal.addEventListener('abort', end)
+  using _ = addAbortListener(signal, end)
   try {
     signal.throwIfAborted()
     await channel.send(encodeDiskMessage(wish))
@@ -122,7 +123,5 @@ async function askOnce(
   } catch (error) {
     end()
     throw error
-  } finally {
-    signal.removeEventListener('abort', end)
   }
 }

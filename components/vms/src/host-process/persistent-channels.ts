@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import type { BulkChannel, BulkChannelProvider, Clock, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 
@@ -72,15 +73,12 @@ export class PersistentChannels implements AsyncDisposable {
   }
 
   async #serve(channel: BulkChannel, signal: AbortSignal): Promise<void> {
-    const end = (): void => channel.abort(signal.reason as Error)
-    signal.addEventListener('abort', end)
+    using _ = addAbortListener(signal, () => channel.abort(signal.reason as Error))
     try {
       signal.throwIfAborted()
       await this.#init.serve(channel)
     } catch (error) {
       channel.abort(error as Error)
-    } finally {
-      signal.removeEventListener('abort', end)
     }
   }
 }

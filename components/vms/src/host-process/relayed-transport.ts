@@ -8,7 +8,9 @@ import {
   TransportRefusedError,
   TransportUnreachableError,
 } from '@mycelium/interface'
+import { joinBytes, partsOf } from '@mycelium/interface/bytes'
 import { TypedTarget } from '@mycelium/interface/events'
+import { PendingRequests } from '@mycelium/interface/system'
 import type { FromHost, IntroducerOf, ToHost } from '../host-protocol/host-wire.ts'
 
 type Handler = Parameters<MessageTransport['handle']>[0]
@@ -40,7 +42,7 @@ export class RelayedTransport
   readonly self: NodeId
   readonly messageBytesMax: number = MESSAGE_BYTES_MAX
   readonly #init: RelayedTransportInit
-  readonly #questions = new Map<number, PromiseWithResolvers<Uint8Array> & { to: NodeId }>()
+  readonly #questions = new PendingRequests<number, Uint8Array, NodeId>()
   #connected: readonly NodeId[] = []
   #handler: Handler | undefined
 
@@ -67,20 +69,11 @@ export class RelayedTransport
       throw new TransportUnreachableError(to, 'too many requests are pending')
     }
     const id = this.#init.nextId()
-    const question = wholeOf(message)
+    const question = joinBytes(partsOf(message))
     if (!this.#init.tell({ type: 'ask', id, of: this.#init.of, to, question })) {
       throw new TransportUnreachableError(to, 'there is no daemon here')
     }
-    const pending = { ...Promise.withResolvers<Uint8Array>(), to }
-    this.#questions.set(id, pending)
-    const abort = (): void => pending.reject(signal.reason)
-    signal.addEventListener('abort', abort)
-    try {
-      return await pending.promise
-    } finally {
-      this.#questions.delete(id)
-      signal.removeEventListener('abort', abort)
-    }
+    return await this.#questions.wait(id, signal, to)
   }
 
   handle(handler: Handler): () => void {
@@ -92,13 +85,15 @@ export class RelayedTransport
 
   /** Handles a response from the daemon. Responses to another transport's requests are ignored. */
   told(message: Extract<ToHost, { readonly type: 'answer' | 'refusal' }>): void {
-    const pending = this.#questions.get(message.id)
-    if (message.type === 'answer') return pending?.resolve(message.answer)
+    if (message.type === 'answer') return this.#questions.resolve(message.id, message.answer)
+    const to = this.#questions.noteOf(message.id)
+    if (to === undefined) return
     const { code, message: text } = message.failure
-    pending?.reject(
+    this.#questions.reject(
+      message.id,
       code === 'ERR_TRANSPORT_UNREACHABLE'
-        ? new TransportUnreachableError(pending.to, text)
-        : new TransportRefusedError(pending.to, code),
+        ? new TransportUnreachableError(to, text)
+        : new TransportRefusedError(to, code),
     )
   }
 
@@ -106,7 +101,7 @@ export class RelayedTransport
   async asked(from: NodeId, question: Uint8Array): Promise<Uint8Array> {
     const { signal } = new AbortController()
     if (this.#handler === undefined) throw new TransportUnreachableError(this.self, 'not ready')
-    return wholeOf(await this.#handler(from, question, { signal }))
+    return joinBytes(partsOf(await this.#handler(from, question, { signal })))
   }
 
   connected(nodes: readonly NodeId[]): void {
@@ -120,12 +115,6 @@ export class RelayedTransport
    * Rejects all pending requests because the daemon is gone. They may or may not have been sent.
    */
   daemonLost(): void {
-    for (const { reject, to } of this.#questions.values()) {
-      reject(new TransportLostError(to, 'the daemon here has ended'))
-    }
+    this.#questions.rejectEach((to) => new TransportLostError(to, 'the daemon here has ended'))
   }
-}
-
-function wholeOf(bytes: Bytes): Uint8Array {
-  return bytes instanceof Uint8Array ? bytes : Buffer.concat([...bytes])
 }

@@ -4,6 +4,7 @@ import { type FileHandle, open, readdir, readFile, rename, rm, statfs } from 'no
 import { dirname, join } from 'node:path'
 import { makeFolders, syncFolder, writeAll } from '@mycelium/disk'
 import type { Clock, UnixMs } from '@mycelium/interface'
+import { ignoring } from '@mycelium/interface/errors'
 import { Serial } from '@mycelium/interface/serial'
 import {
   DISK_RESERVE_BYTES,
@@ -16,7 +17,6 @@ import {
   SMALL_FILE_BYTES_MAX,
 } from './constants.ts'
 import {
-  ifMissing,
   type Kind,
   KINDS,
   listFiles,
@@ -106,7 +106,7 @@ export class AppendOnlyStore {
 
   /** Opens a file for reading, if it exists. */
   open(file: StoreFile): Promise<FileHandle | undefined> {
-    return open(pathOf(this.#init.folder, file), 'r').catch(ifMissing)
+    return open(pathOf(this.#init.folder, file), 'r').catch(ignoring('ENOENT'))
   }
 
   /** Resolves when the file is durable. Adding the same content again changes nothing. */

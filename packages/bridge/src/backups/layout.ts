@@ -2,6 +2,7 @@
 import { opendir, readdir, readFile, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { makeFolders, replaceFile, syncFolder, TEMPORARY_SUFFIX } from '@mycelium/disk'
+import { ignoring } from '@mycelium/interface/errors'
 
 /** The directories in which each file is named by the SHA-256 of its content. */
 export const KINDS = ['data', 'index', 'keys', 'locks', 'snapshots'] as const
@@ -23,7 +24,7 @@ export function pathOf(folder: string, file: StoreFile): string {
 
 /** Returns the owner of the store in a directory, if there is one. */
 export async function ownerOf(folder: string): Promise<string | undefined> {
-  return (await readFile(join(folder, OWNER), 'utf8').catch(ifMissing))?.trim()
+  return (await readFile(join(folder, OWNER), 'utf8').catch(ignoring('ENOENT')))?.trim()
 }
 
 /**
@@ -50,7 +51,8 @@ export async function* listFiles(
   kind: Kind,
 ): AsyncGenerator<{ readonly name: string; readonly size: number }> {
   for (const path of await foldersOf(folder, kind)) {
-    for await (const { name } of (await opendir(join(folder, path)).catch(ifMissing)) ?? []) {
+    for await (const { name } of (await opendir(join(folder, path)).catch(ignoring('ENOENT'))) ??
+      []) {
       const size = isId(name) ? await sizeOf(join(folder, path, name)) : undefined
       if (size !== undefined) yield { name, size }
     }
@@ -58,17 +60,12 @@ export async function* listFiles(
 }
 
 export async function sizeOf(path: string): Promise<number | undefined> {
-  return (await stat(path).catch(ifMissing))?.size
-}
-
-/** Turns the error for a missing file into undefined, and rethrows any other. */
-export function ifMissing(error: unknown): undefined {
-  if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+  return (await stat(path).catch(ignoring('ENOENT')))?.size
 }
 
 /** Packs are in subdirectories, by the first two digits of their ids. */
 async function foldersOf(folder: string, kind: Kind): Promise<string[]> {
   if (kind !== 'data') return [kind]
-  const names = (await readdir(join(folder, kind)).catch(ifMissing)) ?? []
+  const names = (await readdir(join(folder, kind)).catch(ignoring('ENOENT'))) ?? []
   return names.filter((name) => /^[0-9a-f]{2}$/.test(name)).map((name) => join(kind, name))
 }

@@ -1,11 +1,14 @@
 /** The daemon's admin HTTP server: commands, health checks and metrics. */
+import { once } from 'node:events'
 import { chmod, chown, unlink } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { dirname } from 'node:path'
 import { makeFolders } from '@mycelium/disk'
 import type { AbortOptions } from '@mycelium/interface'
-import { isAnswering } from '../client/answering.ts'
+import { ignoring } from '@mycelium/interface/errors'
+import { isAnswering } from '@mycelium/interface/net'
+import { readWhole } from '@mycelium/interface/streams'
 import type { ComponentOutline } from '../services/component-loader.ts'
 import type { Metric } from '../core/metric.ts'
 import type { NodeNames } from '../core/node-names.ts'
@@ -77,9 +80,7 @@ export async function startAdminServer(deps: AdminDeps, init: AdminInit): Promis
   const { socket, version, groupId, metricsPort } = init
   await makeFolders(dirname(socket), 0o750)
   if (await isAnswering(socket)) throw new AlreadyRunningError(socket)
-  await unlink(socket).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== 'ENOENT') throw error
-  })
+  await unlink(socket).catch(ignoring('ENOENT'))
   const server = listener((request, response) =>
     serve(request, response, { ...deps, version, isLocal: true }),
   )
@@ -91,7 +92,7 @@ export async function startAdminServer(deps: AdminDeps, init: AdminInit): Promis
   }))
   const mask = process.umask(0o177) // keeps others out until the mode is set
   try {
-    await listening(server, { path: socket })
+    await once(server.listen({ path: socket }), 'listening')
   } finally {
     process.umask(mask)
   }
@@ -104,12 +105,11 @@ export async function startAdminServer(deps: AdminDeps, init: AdminInit): Promis
           serve(request, response, { ...deps, version, isLocal: false }),
         )
   if (metrics) {
-    await listening(metrics, { host: '127.0.0.1', port: metricsPort }).catch(
-      async (cause: NodeJS.ErrnoException) => {
-        await closed(server) // it would keep the process alive
-        throw new PortError('metricsPort', cause)
-      },
-    )
+    metrics.listen({ host: '127.0.0.1', port: metricsPort })
+    await once(metrics, 'listening').catch(async (cause: NodeJS.ErrnoException) => {
+      await closed(server) // it would keep the process alive
+      throw new PortError('metricsPort', cause)
+    })
   }
   const address = metrics?.address()
   return {
@@ -277,14 +277,9 @@ function limitRequests(server: Server): void {
   server.headersTimeout = REQUEST_MS_MAX
 }
 
-async function listening(server: Server, where: object): Promise<void> {
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject)
-    server.listen(where, () => {
-      server.removeListener('error', reject)
-      resolve()
-    })
-  })
+async function readBody(request: IncomingMessage): Promise<string> {
+  const tooLong = (): Error => new UsageError(`the body must have at most ${BODY_BYTES_MAX} bytes`)
+  return (await readWhole(request, BODY_BYTES_MAX, tooLong)).toString()
 }
 
 async function closed(server: Server): Promise<void> {
@@ -417,17 +412,4 @@ async function runCommand(
   }
   const command = checkedCommand(composition, name, given, names?.())
   return json(200, (await execute(command, { ...options, request: traceOf(request) })) ?? {})
-}
-
-async function readBody(request: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = []
-  let bytes = 0
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    bytes += chunk.byteLength
-    if (bytes > BODY_BYTES_MAX) {
-      throw new UsageError(`the body must have at most ${BODY_BYTES_MAX} bytes`)
-    }
-    chunks.push(chunk)
-  }
-  return Buffer.concat(chunks).toString('utf8')
 }

@@ -2,7 +2,7 @@
 import { readFile, readlink, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { isAnswering } from '../client/answering.ts'
+import { isAnswering } from '@mycelium/interface/net'
 import { isOurs, makeOwnFolder, namesIn, sweepOwnFolders } from '../machine/own-folder.ts'
 import { socketIn } from '../machine/paths.ts'
 

@@ -1,6 +1,6 @@
 import { access, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isAnswering } from '../client/answering.ts'
+import { isAnswering } from '@mycelium/interface/net'
 import { BRIDGE_PREFIX } from '../client/remote-target.ts'
 import { chooseNode } from '../core/choose-node.ts'
 import { decodeText, unquoted } from '../core/typed-text.ts'

@@ -1,4 +1,5 @@
 /** Reads tokens, passwords and passphrases from a file, standard input or a terminal prompt. */
+import { addAbortListener } from 'node:events'
 import { open } from 'node:fs/promises'
 import type { AbortOptions } from '@mycelium/interface'
 import { decodeText, tokensIn, unquoted } from '../core/typed-text.ts'
@@ -116,8 +117,7 @@ async function readSecretFile(what: string, path: string): Promise<Buffer> {
 
 async function readInput(signal: AbortSignal | undefined): Promise<Buffer> {
   let bytes = Buffer.alloc(0)
-  const abort = (): void => void process.stdin.destroy()
-  signal?.addEventListener('abort', abort)
+  using _ = signal && addAbortListener(signal, () => process.stdin.destroy())
   try {
     for await (const chunk of process.stdin as AsyncIterable<Buffer>) {
       bytes = Buffer.concat([bytes, chunk])
@@ -125,8 +125,6 @@ async function readInput(signal: AbortSignal | undefined): Promise<Buffer> {
     }
   } catch (error) {
     if (signal?.aborted !== true) throw error
-  } finally {
-    signal?.removeEventListener('abort', abort)
   }
   signal?.throwIfAborted()
   return bytes

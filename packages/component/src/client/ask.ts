@@ -3,6 +3,7 @@ import { request, STATUS_CODES } from 'node:http'
 import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { AbortOptions } from '@mycelium/interface'
+import { readWhole } from '@mycelium/interface/streams'
 import { CODE_OF_UNCODED } from '../constants.ts'
 import { NoAnswerError, NotReadyError, NotRunningError, SilentError } from '../errors.ts'
 import { askingForNames, publishNames } from './learned-names.ts'
@@ -70,18 +71,14 @@ export async function ask(
         (response) => {
           publishNames(socket, response)
           learning = remote?.learn(response)
-          const chunks: Buffer[] = []
-          let bytes = 0
-          response.on('data', (chunk: Buffer) => {
-            bytes += chunk.byteLength
-            if (bytes <= ANSWER_BYTES_MAX) chunks.push(chunk)
-            else response.destroy(new AnswerTooLongError(ANSWER_BYTES_MAX))
-          })
-          response.on('error', reject)
-          response.on('end', () => {
-            const text = Buffer.concat(chunks).toString('utf8')
-            resolve({ status: response.statusCode ?? 0, text })
-          })
+          readWhole(
+            response,
+            ANSWER_BYTES_MAX,
+            () => new AnswerTooLongError(ANSWER_BYTES_MAX),
+          ).then(
+            (bytes) => resolve({ status: response.statusCode ?? 0, text: bytes.toString() }),
+            reject,
+          )
         },
       )
       asked.on('error', reject)

@@ -1,5 +1,5 @@
 import type { Clock, Defaulted, Logger, MonotonicMs } from '@mycelium/interface'
-import { unlessAborted, withClock, withTimeout } from '@mycelium/interface/system'
+import { settleWithin, unlessAborted, withClock, withTimeout } from '@mycelium/interface/system'
 import type { Component, CreateComponent } from '../contract/component.ts'
 import type { NodeContext } from '../contract/node-context.ts'
 import type { NamespacedRecords } from '../records/namespaced.ts'
@@ -104,12 +104,8 @@ export class ComponentSlot {
   async end(): Promise<void> {
     const { clock } = this.#deps
     this.#run.abort(new Error(`${this.component.name} ends`))
-    if (this.phase === 'starting') {
-      const late = Promise.withResolvers<void>()
-      const cancel = clock.schedule(clock.now() + LATE_START_MS_MAX, late.resolve)
-      await Promise.race([this.#started?.catch(() => {}), late.promise])
-      cancel()
-    }
+    if (this.phase === 'starting')
+      await settleWithin(clock, LATE_START_MS_MAX, Promise.resolve(this.#started))
     const { running } = this
     if (running !== undefined) {
       this.phase = 'ending'

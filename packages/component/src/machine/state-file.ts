@@ -1,6 +1,7 @@
 import { open, readFile, rename } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { makeFolders } from '@mycelium/disk'
+import { ignoring } from '@mycelium/interface/errors'
 
 /**
  * Replaces a small file atomically and durably, with mode 0600. Creates its directory (0700) if
@@ -19,10 +20,5 @@ export async function writeStateFile(path: string, bytes: Uint8Array | string): 
 
 /** Reads a state file. Returns undefined if it does not exist. */
 export async function readStateFile(path: string): Promise<Uint8Array | undefined> {
-  try {
-    return await readFile(path)
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    throw error
-  }
+  return await readFile(path).catch(ignoring('ENOENT'))
 }

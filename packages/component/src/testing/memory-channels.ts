@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import {
   type BulkChannel,
   type BulkChannelProvider,
@@ -90,7 +91,7 @@ export class MemoryChannels {
       listener.wake()
     }
     this.#listeners.add(listener)
-    ended.addEventListener('abort', end)
+    using _ = addAbortListener(ended, end)
     try {
       while (!ended.aborted) {
         signal?.throwIfAborted()
@@ -100,7 +101,6 @@ export class MemoryChannels {
       }
     } finally {
       end()
-      ended.removeEventListener('abort', end)
       for (const channel of listener.backlog) channel.abort(new Error('nothing accepts it'))
     }
   }

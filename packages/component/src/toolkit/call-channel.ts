@@ -4,7 +4,7 @@
  */
 import type { AbortOptions } from '@mycelium/interface'
 import type { Advised } from '@mycelium/interface/errors'
-import { unlessAborted } from '@mycelium/interface/system'
+import { PendingRequests } from '@mycelium/interface/system'
 import { RemoteError } from '../commands/remote-error.ts'
 import { codeOf, NotReadyError } from '../errors.ts'
 import { explainError, firstOf } from '../remedy.ts'
@@ -45,7 +45,7 @@ interface Head {
 /** The calling end of a pipe, which it owns. */
 export class CallClient implements Disposable {
   readonly #pipe: CallPipe
-  readonly #pending = new Map<number, PromiseWithResolvers<Required<CallMessage>>>()
+  readonly #pending = new PendingRequests<number, Required<CallMessage>>()
   readonly #ended = new AbortController()
   /** Aborts when the pipe has ended. */
   readonly ended: AbortSignal = this.#ended.signal
@@ -67,14 +67,8 @@ export class CallClient implements Disposable {
     const until = signal ? AbortSignal.any([this.ended, signal]) : this.ended
     until.throwIfAborted()
     const id = ++this.#lastId
-    const pending = Promise.withResolvers<Required<CallMessage>>()
-    this.#pending.set(id, pending)
     this.#pipe.send(encode({ id, value }, bytes)).catch((error: unknown) => this.#end(error))
-    try {
-      return await unlessAborted(pending.promise, until)
-    } finally {
-      this.#pending.delete(id)
-    }
+    return await this.#pending.wait(id, until)
   };
 
   [Symbol.dispose](): void {
@@ -84,9 +78,8 @@ export class CallClient implements Disposable {
   async #listen(): Promise<void> {
     for await (const message of this.#pipe.receive()) {
       const { id, value, failure, bytes } = decode(message.bytes)
-      const pending = this.#pending.get(id)
-      if (failure) pending?.reject(new RemoteError(failure, 500))
-      else pending?.resolve({ value, bytes })
+      if (failure) this.#pending.reject(id, new RemoteError(failure, 500))
+      else this.#pending.resolve(id, { value, bytes })
     }
   }
 

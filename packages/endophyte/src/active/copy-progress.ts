@@ -1,7 +1,7 @@
 import type { BulkChannel, Clock } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import type { RamPrimary } from '@mycelium/ram'
 import type { EndophyteEvents } from '../host-types.ts'
-import { sleep } from '../sleep.ts'
 
 /** The percentage at which a guest's disk is copied, and its memory begins. */
 const DISK_PERCENT = 90
@@ -38,7 +38,7 @@ export class CopyProgress {
       most = Math.max(most, standby.missingPages)
       // Until the standby has described its memory, no page is known to be missing.
       if (most > 1) this.#report(start + (99 - start) * (1 - standby.missingPages / most))
-      await sleep(clock, POLL_INTERVAL_MS, signal)
+      await pause(POLL_INTERVAL_MS, signal, clock)
     }
     this.end()
   }

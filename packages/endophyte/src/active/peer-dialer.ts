@@ -1,7 +1,7 @@
 import type { BulkChannel, BulkChannelProvider, Clock, NodeId } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
+import { pause } from '@mycelium/interface/system'
 import { RECONNECT_MS } from '../constants.ts'
-import { sleep } from '../sleep.ts'
 
 export interface PeerDialerDeps {
   readonly channels: BulkChannelProvider
@@ -68,7 +68,7 @@ export class PeerDialer {
       } catch (error) {
         channel?.abort(errorOf(error))
         // The peer is unreachable or not ready yet, so retry.
-        await sleep(clock, RECONNECT_MS, signal)
+        await pause(RECONNECT_MS, signal, clock)
       }
     }
     // This is in the same turn as the last check, so that a loss right after it starts a new dial.

@@ -1,5 +1,7 @@
+import { addAbortListener } from 'node:events'
 import type { BulkChannel, BulkChannelProvider, Clock, NodeId } from '@mycelium/interface'
 import { errorOf, messageOf } from '@mycelium/interface/errors'
+import { pause } from '@mycelium/interface/system'
 import type { HeldLease } from '@mycelium/lease'
 import type { RamPrimary, RamPrimaryEvents } from '@mycelium/ram'
 import { KEPT_STANDBY_MS_MAX } from '../constants.ts'
@@ -12,7 +14,6 @@ import type { EndophyteEvents, VmConfig, WatchPeer } from '../host-types.ts'
 import { abortWhenMissed, onClosedAfterOutage } from './link-outages.ts'
 import type { OutputCommit } from '../checkpoint/output-commit.ts'
 import { PeerDialer } from './peer-dialer.ts'
-import { sleep } from '../sleep.ts'
 import type { StatusLines } from '../status-lines.ts'
 import { listen } from '../listen.ts'
 
@@ -185,7 +186,7 @@ export class StandbyLinks {
   /** Resolves when each kept standby has arrived or was given up, or the guest has ended here. */
   async #awaitKept(): Promise<void> {
     const { clock, signal } = this.#deps
-    await sleep(clock, KEPT_STANDBY_MS_MAX, AbortSignal.any([signal, this.#ready.signal]))
+    await pause(KEPT_STANDBY_MS_MAX, AbortSignal.any([signal, this.#ready.signal]), clock)
     if (!signal.aborted) this.#step({ type: 'give-up', peers: this.#core.awaited })
   }
 
@@ -287,8 +288,7 @@ export class StandbyLinks {
   ): Promise<BulkChannel> {
     const { lines, signal } = this.#deps
     const { remote } = channel
-    const end = (): void => channel.abort(errorOf(signal.reason))
-    signal.addEventListener('abort', end)
+    using _ = addAbortListener(signal, () => channel.abort(errorOf(signal.reason)))
     try {
       return await (isKept
         ? disk.continue(channel)
@@ -297,8 +297,6 @@ export class StandbyLinks {
       const text = `${remote} could not resync the guest's disk: ${messageOf(error)}`
       if (!signal.aborted) lines.say(text, `standby ${remote}`)
       throw error
-    } finally {
-      signal.removeEventListener('abort', end)
     }
   }
 }

@@ -1,6 +1,6 @@
 import type { LeaseView, MonotonicMs } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import { TRANSIENT_REFUSALS } from '../core/lease/lease-request.ts'
-import { sleep } from '../sleep.ts'
 import type { FormerHost } from './former-host.ts'
 import type { BootingHostDeps } from './types.ts'
 
@@ -73,6 +73,6 @@ async function untilTimeIsUp(
     const leftMs = endOf(expiredAt) - clock.now()
     if (leftMs <= 0) return
     // A renewed lease reads as held for a whole TTL, so no renewal is missed.
-    await sleep(clock, Math.min(ttlMs / 2, leftMs), signal)
+    await pause(Math.min(ttlMs / 2, leftMs), signal, clock)
   }
 }

@@ -1,11 +1,11 @@
 import type { LeaseView, MonotonicMs, NodeId, UnixMs } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import type { HeldLease } from '@mycelium/lease'
 import { TRANSIENT_REFUSALS } from '../core/lease/lease-request.ts'
 import { RECONNECT_MS } from '../constants.ts'
 import { bootTurn } from '../core/booting/boot-turn.ts'
 import { Patience } from '../core/lease/patience.ts'
 import { decodeVmRecord, encodeVmRecord } from '../core/vm-record.ts'
-import { sleep } from '../sleep.ts'
 import { awaitFormerHost, HEAD_START_MS } from './await-former-host.ts'
 import { FormerHost } from './former-host.ts'
 import type { BootingConfig, BootingHostDeps } from './types.ts'
@@ -84,7 +84,7 @@ export class TurnWaiter {
         if (code === 'ERR_LEASE_CHANGED') continue
         if (!TRANSIENT_REFUSALS.has(code)) throw error
       }
-      await sleep(clock, RECONNECT_MS, signal)
+      await pause(RECONNECT_MS, signal, clock)
     }
   }
 

@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { NodeId, UnixMs } from '@mycelium/interface'
 import { errorOf, messageOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
-import { unlessAborted } from '@mycelium/interface/system'
+import { pause, unlessAborted } from '@mycelium/interface/system'
 import type { HeldLease } from '@mycelium/lease'
 import { POWER_BUTTON_MS, UPDATE_RETRY_MS } from '../constants.ts'
 import { FirstTraffic } from '../core/network/first-traffic.ts'
@@ -19,7 +19,6 @@ import { releaseLease } from '../lease/release-lease.ts'
 import type { MachineFactory } from '../machine/machine-factory.ts'
 import type { ActiveMemory } from '../host-types.ts'
 import type { Heirs, MachineEvents, UnreplicatedMachine } from '../machine/machine.ts'
-import { sleep } from '../sleep.ts'
 import { StatusLines } from '../status-lines.ts'
 import { watchFaults } from '../watch-faults.ts'
 import { type Turn, TurnWaiter } from './await-turn.ts'
@@ -136,7 +135,7 @@ export class BootingVmHost extends TypedTarget<BootingEvents> implements Booting
     const until = clock.now() + (this.#config.shutdownMs ?? 0)
     while (!signal.aborted && clock.now() < until) {
       this.pressPowerButton()
-      await sleep(clock, POWER_BUTTON_MS, signal)
+      await pause(POWER_BUTTON_MS, signal, clock)
     }
     // A guest that has ignored the button must not lose its power for a target that is gone.
     if (!signal.aborted && !this.#standbys.includes(to)) {
@@ -336,7 +335,7 @@ export class BootingVmHost extends TypedTarget<BootingEvents> implements Booting
   async #retryDisk(machine: UnreplicatedMachine): Promise<void> {
     if (this.#isOverLimit) return
     this.#say('the guest is halted until its disk answers without an error')
-    await sleep(this.#deps.clock, RETRY_MS, this.#ending.signal)
+    await pause(RETRY_MS, this.#ending.signal, this.#deps.clock)
     if (this.#ending.signal.aborted) return
     this.#say(RUNS)
     if (this.#isOverLimit) return
@@ -374,7 +373,7 @@ export class BootingVmHost extends TypedTarget<BootingEvents> implements Booting
           return this.emit('in-sync', { members: inSync })
         } catch {
           // The lease server is unavailable. If that lasts, the guest is paused.
-          await sleep(this.#deps.clock, UPDATE_RETRY_MS, signal)
+          await pause(UPDATE_RETRY_MS, signal, this.#deps.clock)
         }
       }
     })

@@ -1,4 +1,5 @@
 import type { Clock, MonotonicMs } from '@mycelium/interface'
+import { pause } from '@mycelium/interface/system'
 import {
   type Compression,
   createPacer,
@@ -25,7 +26,6 @@ import type { GuestBudget } from './guest-budget.ts'
 import type { EndophyteEvents, MemoryLimits, VmConfig } from '../host-types.ts'
 import type { Machine } from '../machine/machine.ts'
 import type { OutputCommit } from './output-commit.ts'
-import { sleep } from '../sleep.ts'
 import type { StatusLines } from '../status-lines.ts'
 import { comparesContent } from './tracker-tiers.ts'
 
@@ -228,7 +228,7 @@ export class GuestPacing {
     for (let isEncoded = false; ;) {
       const resumeAt =
         this.#isPaused && this.#pausedUntil > clock.now() ? this.#pausedUntil : Infinity
-      await sleep(clock, Math.min(stageAt, this.countAt(primary), resumeAt) - clock.now(), signal)
+      await pause(Math.min(stageAt, this.countAt(primary), resumeAt) - clock.now(), signal, clock)
       if (signal.aborted) return
       const polledAt = clock.now()
       if (polledAt >= stageAt) {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Clock, NodeId, VmPort } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
+import { pause } from '@mycelium/interface/system'
 import type { HeldLease } from '@mycelium/lease'
 import { UPDATE_RETRY_MS } from '../constants.ts'
 import {
@@ -21,7 +22,6 @@ import {
 } from '../core/vm-record.ts'
 import type { EndophyteEvents } from '../host-types.ts'
 import { LeaseTimer } from '../lease/lease-timer.ts'
-import { sleep } from '../sleep.ts'
 import type { StatusLines } from '../status-lines.ts'
 
 export interface OutputCommitDeps {
@@ -308,7 +308,7 @@ export class OutputCommit {
       if (signal.aborted) return
       const text = messageOf(error)
       lines.say(`the record was not updated, trying again: ${text}`, 'record')
-      await sleep(clock, UPDATE_RETRY_MS, signal)
+      await pause(UPDATE_RETRY_MS, signal, clock)
       this.protect({ type: 'update-failed' })
       return
     }

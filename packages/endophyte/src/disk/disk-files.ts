@@ -4,6 +4,7 @@ import { open, rename, rm, stat, utimes } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { readPrivateFile, syncFolder } from '@mycelium/disk'
 import type { FencingEpoch, UnixMs } from '@mycelium/interface'
+import { ignoring } from '@mycelium/interface/errors'
 import { decodeDiskState, type DiskState, mayBeAhead } from '../core/disk/disk-state.ts'
 import type { DiskInit } from '../core/disk/disk-init.ts'
 import { ALL_EPOCHS } from '../core/disk/resync.ts'
@@ -118,11 +119,5 @@ export async function testFlush(folder: string): Promise<void> {
 }
 
 export async function statIfThere(path: string): Promise<BigIntStats | undefined> {
-  try {
-    return await stat(path, { bigint: true })
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException
-    if (code === 'ENOENT' || code === 'ENOTDIR') return undefined
-    throw error
-  }
+  return await stat(path, { bigint: true }).catch(ignoring('ENOENT', 'ENOTDIR'))
 }

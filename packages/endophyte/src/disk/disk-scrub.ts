@@ -1,10 +1,9 @@
 import type { BlockVolume, Clock, NodeId } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
-import { unlessAborted } from '@mycelium/interface/system'
+import { pause, unlessAborted } from '@mycelium/interface/system'
 import { CHUNK_BYTES, groupChunks } from '@mycelium/storage'
 import { DiskMap, REGION_BYTES, SUM_BYTES } from '@mycelium/storage/core'
 import { DiskError } from '../errors.ts'
-import { sleep } from '../sleep.ts'
 import { chunkSummer, isCorrupt, isDamaged, isEmpty } from './chunk-sums.ts'
 import type { ReadableVolume } from './sparse-reader.ts'
 import type { DiskMessage, ScrubRequest } from './wire.ts'
@@ -121,7 +120,7 @@ export class DiskScrub {
       const again = new DiskMap(sizeBytes, CHUNK_BYTES)
       this.#written = new DiskMap(sizeBytes, CHUNK_BYTES)
       // The request fails if the standby has left, after which no checkpoint may come.
-      for (const isApplied = checkpoint(); !isApplied(); await sleep(clock, POLL_MS, signal)) {
+      for (const isApplied = checkpoint(); !isApplied(); await pause(POLL_MS, signal, clock)) {
         await this.#ask(standby, { type: 'check', first: 0, count: 0 })
       }
       for await (const chunk of this.#mismatches(standby, chunks)) {
@@ -153,7 +152,7 @@ export class DiskScrub {
         }
         const isRead = !sums.every(isEmpty) || group.some((one) => !isEmpty(theirs.get(one)))
         const ms = (1_000 * group.length * CHUNK_BYTES) / SCRUB_BYTES_PER_SECOND
-        if (isRead) await sleep(clock, ms, signal)
+        if (isRead) await pause(ms, signal, clock)
       }
       first += theirs.size
     }

@@ -14,6 +14,7 @@
  * | 20 | 4 | CRC-32 of the payload and of bytes 0 to 19 |
  */
 import { crc32 } from 'node:zlib'
+import { viewOf } from '@mycelium/interface/bytes'
 import { PAGE_BYTES } from '@mycelium/ram'
 import { type DiskEnd, DiskMap, REGION_BYTES, SUM_BYTES } from '@mycelium/storage/core'
 import { type DiskWrite, WRITE_HEAD_BYTES } from '../core/disk/disk-write.ts'
@@ -145,9 +146,6 @@ const abilitiesIn = (flags: number): Abilities =>
   Object.fromEntries(
     ABILITY_NAMES.flatMap((name) => (flags & ABILITIES[name] ? [[name, true]] : [])),
   )
-
-const viewOf = (bytes: Uint8Array): DataView =>
-  new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 
 /** Recognises a disk message by its magic number, without validating it. */
 export function isDiskMessage(bytes: Uint8Array): boolean {

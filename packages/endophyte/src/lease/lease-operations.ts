@@ -1,10 +1,10 @@
 /** Performs the lease operations that the cores ask for. */
 import type { Clock } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
+import { pause } from '@mycelium/interface/system'
 import type { HeldLease } from '@mycelium/lease'
 import { decodeLease, type LeaseOperation, type LeaseResult } from '../core/lease/lease-request.ts'
 import type { HeldLeases } from '../host-types.ts'
-import { sleep } from '../sleep.ts'
 
 export interface LeaseOperationsDeps {
   readonly leases: HeldLeases
@@ -44,7 +44,7 @@ async function perform(
       return { type: 'granted', claim, lease: await leases.acquire(name, claim.init, { signal }) }
     }
     case 'delay':
-      await sleep(clock, operation.ms, signal)
+      await pause(operation.ms, signal, clock)
       return { type: 'delayed' }
   }
 }

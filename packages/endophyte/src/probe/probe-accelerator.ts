@@ -1,4 +1,5 @@
 /** Finds out whether VMs can use KVM here, by booting a guest exactly as a VM is booted. */
+import { addAbortListener } from 'node:events'
 import { constants } from 'node:fs'
 import { access, readFile, stat } from 'node:fs/promises'
 import {
@@ -174,7 +175,6 @@ async function bootWithKvm(
 async function boot(machine: Machine, isOverdue: IsOverdue, signal?: AbortSignal): Promise<void> {
   signal?.throwIfAborted()
   const { promise, resolve, reject } = Promise.withResolvers<void>()
-  const onAbort = (): void => reject(signal?.reason)
   const startedAt = performance.now()
   let runningSince: number | undefined
   const poll = (): void => {
@@ -185,7 +185,7 @@ async function boot(machine: Machine, isOverdue: IsOverdue, signal?: AbortSignal
     reject(new Error(`it did not boot in ${Math.floor(elapsedMs / 1_000)} s`))
   }
   const timer = setInterval(poll, POLL_INTERVAL_MS)
-  signal?.addEventListener('abort', onAbort)
+  using _ = signal && addAbortListener(signal, () => reject(signal.reason))
   machine.addEventListener('console', ({ detail }) => {
     if (detail.lines.some(isGuestReady)) resolve()
   })
@@ -203,7 +203,6 @@ async function boot(machine: Machine, isOverdue: IsOverdue, signal?: AbortSignal
     await promise
   } finally {
     clearInterval(timer)
-    signal?.removeEventListener('abort', onAbort)
   }
 }
 

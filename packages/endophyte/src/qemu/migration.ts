@@ -1,5 +1,7 @@
+import { addAbortListener } from 'node:events'
 import type { Socket } from 'node:net'
 import type { AbortOptions } from '@mycelium/interface'
+import { readWhole } from '@mycelium/interface/streams'
 import { HEAD_BYTES_MAX } from '../core/qemu/migration-stream.ts'
 import { OUTGOING_URI } from '../core/qemu/qemu-descriptors.ts'
 import { MachineStateError } from '../errors.ts'
@@ -43,10 +45,7 @@ export class MigrationSocket implements Disposable {
   async receive(qmp: QmpClient, { signal }: AbortOptions = {}): Promise<Uint8Array> {
     signal?.throwIfAborted()
     let socket: Socket | undefined
-    const abort = (): void => {
-      socket?.destroy()
-    }
-    signal?.addEventListener('abort', abort, { once: true })
+    using _ = signal && addAbortListener(signal, () => socket?.destroy())
     const bytes = new Promise<Uint8Array>((resolve, reject) => {
       this.#next = (connection) => {
         this.#next = undefined
@@ -68,7 +67,6 @@ export class MigrationSocket implements Disposable {
       if (signal?.aborted) throw signal.reason
       throw error
     } finally {
-      signal?.removeEventListener('abort', abort)
       this.#next = undefined
       socket?.destroy()
     }
@@ -97,19 +95,7 @@ export function migrationEnd(qmp: QmpClient): Promise<string> {
   return status
 }
 
-async function collect(socket: Socket): Promise<Uint8Array> {
-  const parts: Uint8Array[] = []
-  let length = 0
-  for await (const part of socket as AsyncIterable<Uint8Array>) {
-    length += part.length
-    if (length > HEAD_BYTES_MAX) {
-      socket.destroy()
-      throw new MachineStateError({
-        doing: 'save',
-        reason: `more than ${HEAD_BYTES_MAX} bytes: guest memory must be in it`,
-      })
-    }
-    parts.push(part)
-  }
-  return Buffer.concat(parts)
+function collect(socket: Socket): Promise<Uint8Array> {
+  const reason = `more than ${HEAD_BYTES_MAX} bytes: guest memory must be in it`
+  return readWhole(socket, HEAD_BYTES_MAX, () => new MachineStateError({ doing: 'save', reason }))
 }

@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import type { Duplex } from 'node:stream'
 import type { AbortOptions, TypedEvents } from '@mycelium/interface'
 import { TypedTarget } from '@mycelium/interface/events'
@@ -88,10 +89,7 @@ export async function connectQmp(
 ): Promise<QmpClient> {
   const client = new SocketQmpClient(deps)
   const { signal } = options
-  const abort = (): void => {
-    client.lose('given up while connecting')
-  }
-  signal?.addEventListener('abort', abort, { once: true })
+  using _ = signal && addAbortListener(signal, () => client.lose('given up while connecting'))
   try {
     signal?.throwIfAborted()
     await client.greeted
@@ -101,8 +99,6 @@ export async function connectQmp(
     await client.close()
     if (signal?.aborted) throw signal.reason
     throw error
-  } finally {
-    signal?.removeEventListener('abort', abort)
   }
 }
 

@@ -4,6 +4,7 @@ import { closeSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { setTimeout } from 'node:timers/promises'
+import { Serial } from '@mycelium/interface/serial'
 import { BUTTON_RELEASES, KEY_RELEASES } from '../core/qemu/input-releases.ts'
 import { pathOf } from '../core/qemu/qemu-descriptors.ts'
 import { QemuClosedError } from '../errors.ts'
@@ -40,7 +41,7 @@ export class Screen implements Disposable {
   /** The descriptor that refers to QEMU's socket. */
   #fd: number | undefined
   /** Viewers connect in turn, because that socket has a backlog of one. */
-  #lastOpened: Promise<unknown> = Promise.resolve()
+  readonly #openings = new Serial()
   #resumed = Promise.withResolvers<void>()
   #isGone = false
 
@@ -56,16 +57,14 @@ export class Screen implements Disposable {
 
   /** Implements `Qemu.openScreen`. */
   async open(whenCommitted: WhenCommitted = (release) => release()): Promise<Duplex> {
-    const opened = this.#lastOpened.then(() => this.#connect(whenCommitted))
-    this.#lastOpened = opened.catch(() => {})
-    return await opened
+    return await this.#openings.run(() => this.#connect(whenCommitted))
   }
 
   [Symbol.dispose](): void {
     this.#isGone = true
     this.#resumed.resolve()
     for (const viewer of this.#viewers) viewer.destroy()
-    void this.#lastOpened.then(() => this.#fd !== undefined && closeSync(this.#fd))
+    void this.#openings.idle.then(() => this.#fd !== undefined && closeSync(this.#fd))
   }
 
   async #connect(whenCommitted: WhenCommitted): Promise<Duplex> {

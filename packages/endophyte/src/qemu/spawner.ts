@@ -1,4 +1,5 @@
 import { spawn, spawnSync, type StdioOptions } from 'node:child_process'
+import { once } from 'node:events'
 import { Duplex } from 'node:stream'
 import type { AbortOptions } from '@mycelium/interface'
 
@@ -98,10 +99,8 @@ async function spawnDirectly(
       resolve({ ...(code === null ? {} : { code }), ...(signal === null ? {} : { signal }) })
     })
   })
-  await new Promise<void>((resolve, reject) => {
-    child.once('spawn', resolve)
-    child.once('error', reject)
-  })
+  await once(child, 'spawn')
+  child.on('error', () => {}) // A signal could not be sent, so `exited` stays pending.
   const sockets = child.stdio.map((stream) => (stream instanceof Duplex ? stream : undefined))
   return {
     pid: child.pid ?? 0,

@@ -1,5 +1,6 @@
 import type { BulkChannel, BulkChannelProvider, Clock, VmPort } from '@mycelium/interface'
 import { errorOf } from '@mycelium/interface/errors'
+import { pause } from '@mycelium/interface/system'
 import type { HeldLease } from '@mycelium/lease'
 import {
   type AppliedEpoch,
@@ -29,7 +30,6 @@ import type {
 import { LeaseOperations } from '../lease/lease-operations.ts'
 import type { Machine, MachineEvents } from '../machine/machine.ts'
 import { type Continuation, Promoter, type PromotionDeps } from './promotion.ts'
-import { sleep } from '../sleep.ts'
 import { serveChecks } from './standby-checks.ts'
 import { StateTrials } from './state-trials.ts'
 import { StatusLines } from '../status-lines.ts'
@@ -344,7 +344,7 @@ export class StandbyVm {
       } catch {
         // The lease server is unavailable. A takeover reads the lease again.
       }
-      await sleep(clock, RECONNECT_MS, signal)
+      await pause(RECONNECT_MS, signal, clock)
     }
   }
 

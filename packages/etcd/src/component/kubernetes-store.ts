@@ -5,7 +5,7 @@
 import { join } from 'node:path'
 import { codeOf, PortError, readStateFile, writeStateFile } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
-import { unlessAborted } from '@mycelium/interface/system'
+import { retry, unlessAborted } from '@mycelium/interface/system'
 import { certifyClient, certifyServer, createAuthority, type Credentials } from '../authority.ts'
 import { type EtcdServer, serveEtcd } from '../serve-etcd.ts'
 import { checkFullNode, type EtcdContext, SPACES } from './context.ts'
@@ -85,14 +85,10 @@ export class NodeKubernetesStore implements KubernetesStore {
   }
 
   async #listenAnywhere(credentials: Credentials): Promise<EtcdServer> {
-    for (let tries = 1; ; tries++) {
-      const port = PORTS.first + this.#context.random.below(PORTS.count)
-      try {
-        return await this.#listen({ port, credentials })
-      } catch (error) {
-        if (codeOf(error) !== 'EADDRINUSE' || tries >= PORT_TRIES_MAX) throw error
-      }
-    }
+    const isTransient = (error: unknown): boolean => codeOf(error) === 'EADDRINUSE'
+    return await retry({ isTransient, triesMax: PORT_TRIES_MAX }, () =>
+      this.#listen({ port: PORTS.first + this.#context.random.below(PORTS.count), credentials }),
+    )
   }
 
   #listen(saved: SavedServer): Promise<EtcdServer> {

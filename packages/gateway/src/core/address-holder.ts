@@ -9,10 +9,10 @@
  * newer holder always has the last word.
  */
 import type { FencingEpoch, MonotonicMs } from '@mycelium/interface'
+import { viewOf } from '@mycelium/interface/bytes'
 import { AddressClaim, type ClaimState } from './address-claim.ts'
 import { type Arp, arpFrame, readArp, type Station } from './ethernet.ts'
 import { LENGTH_BYTES } from './frame-batch.ts'
-import { viewOf } from './packet.ts'
 
 /** The interval of announcements while the lease is late. */
 export const LATE_ANNOUNCEMENT_MS = 500

@@ -1,8 +1,9 @@
 /** Builds and parses the messages of DHCP clients and servers (RFC 2131, RFC 2132). */
+import { viewOf } from '@mycelium/interface/bytes'
 import { ipv4Bytes } from '@mycelium/interface/ipv4'
 import { formatMac, isGroup, parseMac, type Station } from './ethernet.ts'
 import { LENGTH_BYTES } from './frame-batch.ts'
-import { seal, viewOf } from './packet.ts'
+import { seal } from './packet.ts'
 import { datagramFrame, readDatagram } from './udp-frame.ts'
 
 export const DHCP_CLIENT_PORT = 68

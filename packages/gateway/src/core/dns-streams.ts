@@ -1,8 +1,8 @@
 /**
  * Serves DNS over TCP (RFC 7766) on frames, for responses that do not fit into a datagram.
  */
+import { joinBytes } from '@mycelium/interface/bytes'
 import { isOpening } from './firewall.ts'
-import { join } from './frame-batch.ts'
 import type { End } from './packet.ts'
 import { Recent } from './recent.ts'
 import {
@@ -105,7 +105,7 @@ export class DnsStreams {
     }
     if (data.length === 0 && !(flags & FIN)) return { frames: flush(stream) }
     if (sequence === stream.expected && stream.state === 'open') {
-      stream.heard = join([stream.heard, data])
+      stream.heard = joinBytes([stream.heard, data])
       stream.expected = (sequence + data.length + (flags & FIN)) >>> 0
       if (flags & FIN) stream.state = 'closing'
     }
@@ -121,7 +121,7 @@ export class DnsStreams {
     stream.pending--
     if (response && stream.unsent.length < WAITING_BYTES_MAX) {
       const prefix = Uint8Array.of(response.length >> 8, response.length)
-      stream.unsent = join([stream.unsent, prefix, response])
+      stream.unsent = joinBytes([stream.unsent, prefix, response])
     }
     return flush(stream)
   }
@@ -168,7 +168,7 @@ function flush(stream: DnsStream): Uint8Array[] {
   for (let at = 0; at < data.length; at += segmentBytes)
     frames.push(emit(stream, 0, data.subarray(at, at + segmentBytes)))
   stream.unsent = unsent.subarray(data.length)
-  if (data.length > 0) stream.unacknowledged = join([unacknowledged, data])
+  if (data.length > 0) stream.unacknowledged = joinBytes([unacknowledged, data])
   if (stream.state !== 'closing' || stream.pending + stream.unsent.length > 0) return frames
   stream.state = 'closed'
   return [...frames, emit(stream, FIN)]

@@ -1,5 +1,5 @@
 /** What may pass an edge. The edge and the gateways apply the same rules, each by itself. */
-import type { MonotonicMs } from '@mycelium/interface'
+import { type MonotonicMs, TokenBucket } from '@mycelium/interface'
 import { undelivered } from './icmp.ts'
 import {
   type End,
@@ -13,7 +13,6 @@ import {
 } from './packet.ts'
 import { Recent } from './recent.ts'
 import { SYN } from './tcp-segment.ts'
-import { TokenBucket } from './token-bucket.ts'
 
 /** The ports that an edge forwards: HTTPS and HTTP over TCP, and WireGuard over UDP. */
 export const EDGE_PORTS = { https: 443, http: 80, vpn: 51_820 } as const

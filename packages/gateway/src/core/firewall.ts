@@ -1,4 +1,5 @@
 /** The packet filter for a guest whose ports are closed by default. */
+import { viewOf } from '@mycelium/interface/bytes'
 import { DNS_PORT } from './dns-message.ts'
 import { answerTo } from './icmp.ts'
 import {
@@ -13,7 +14,6 @@ import {
   TCP,
   TCP_FLAGS_AT,
   UDP,
-  viewOf,
 } from './packet.ts'
 import { Recent } from './recent.ts'
 import { ACK, SYN } from './tcp-segment.ts'

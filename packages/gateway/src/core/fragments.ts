@@ -1,5 +1,6 @@
 /** Splits IPv4 packets that exceed the MTU of a link (RFC 791, section 3.2). */
-import { checksumOf, IP_AT, type Packet, viewOf } from './packet.ts'
+import { viewOf } from '@mycelium/interface/bytes'
+import { checksumOf, IP_AT, type Packet } from './packet.ts'
 
 const FLAGS_AT = IP_AT + 6
 const DONT_FRAGMENT = 0x4000

@@ -2,6 +2,7 @@
  * Batches of Ethernet frames. Each frame has a 4-byte big-endian length prefix, as on QEMU's
  * sockets and in the gateway protocol.
  */
+import { joinBytes } from '@mycelium/interface/bytes'
 import { FRAME_BYTES_MAX, FRAME_BYTES_MIN } from '../constants.ts'
 import { GatewayMessageError } from '../errors.ts'
 
@@ -88,7 +89,7 @@ export function selectFrames(
   if (count === 0) return undefined
   if (count === batch.count) return batch
   if (runStart < bytes.length) runs.push(bytes.subarray(runStart))
-  return { bytes: join(runs), count }
+  return { bytes: joinBytes(runs), count }
 }
 
 /** Iterates over the frames in `bytes` without copying. All frames must be complete. */
@@ -102,20 +103,7 @@ export function* framesIn(bytes: Uint8Array): Generator<Uint8Array> {
 
 /** Joins frames into one array with length prefixes. Each frame must be shorter than 64 KiB. */
 export function batchOf(frames: readonly Uint8Array[]): Uint8Array {
-  return join(
+  return joinBytes(
     frames.flatMap((frame) => [Uint8Array.of(0, 0, frame.length >> 8, frame.length), frame]),
   )
-}
-
-/** Concatenates arrays. A single one is returned without a copy. */
-export function join(runs: readonly Uint8Array[]): Uint8Array {
-  const [first, ...others] = runs
-  if (first !== undefined && others.length === 0) return first
-  const joined = new Uint8Array(runs.reduce((sum, { length }) => sum + length, 0))
-  let at = 0
-  for (const run of runs) {
-    joined.set(run, at)
-    at += run.length
-  }
-  return joined
 }

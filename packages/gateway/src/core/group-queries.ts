@@ -3,9 +3,10 @@
  * (RFC 3810). A switch that snoops on such reports would otherwise send the groups to the port of
  * the card's former holder until its own next query, for up to two minutes.
  */
+import { viewOf } from '@mycelium/interface/bytes'
 import { REMOTE_MAC } from './ethernet.ts'
 import { sealIpv6 } from './ipv6.ts'
-import { checksumOf, viewOf } from './packet.ts'
+import { checksumOf } from './packet.ts'
 
 /** The longest time that the guest takes to answer. */
 const ANSWER_MS = 100

@@ -1,4 +1,5 @@
 /** The DHCP and NTP servers for one guest. They keep no state, so any of its hosts can answer. */
+import { viewOf } from '@mycelium/interface/bytes'
 import { ipv4Bytes } from '@mycelium/interface/ipv4'
 import {
   DHCP_SERVER_PORT,
@@ -9,7 +10,7 @@ import {
 } from './dhcp-message.ts'
 import { isGroup, parseMac } from './ethernet.ts'
 import { LENGTH_BYTES } from './frame-batch.ts'
-import { seal, viewOf } from './packet.ts'
+import { seal } from './packet.ts'
 import { type Datagram, datagramFrame, readDatagram } from './udp-frame.ts'
 
 /** What a guest is told by DHCP. */

@@ -1,4 +1,4 @@
-import { join } from './frame-batch.ts'
+import { joinBytes } from '@mycelium/interface/bytes'
 import { HELLO_BYTES_MAX, HELLO_PIECES_MAX } from './server-name.ts'
 
 interface Piece {
@@ -37,7 +37,7 @@ export class HelloBuffer {
     for (const piece of pieces) {
       if (piece.at + piece.data.length <= end) continue
       const rest = piece.at < end ? { at: end, data: piece.data.slice(end - piece.at) } : piece
-      if (rest.at === this.bytes.length) this.bytes = join([this.bytes, rest.data])
+      if (rest.at === this.bytes.length) this.bytes = joinBytes([this.bytes, rest.data])
       else this.#early.push(rest)
       end = rest.at + rest.data.length
     }

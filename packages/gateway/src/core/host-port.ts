@@ -4,7 +4,8 @@
  * gateway that connects late or reconnects is sent the current state.
  */
 import type { CheckpointName, FencingEpoch, VmPortActivation } from '@mycelium/interface'
-import { type FrameBatch, join } from './frame-batch.ts'
+import { joinBytes } from '@mycelium/interface/bytes'
+import type { FrameBatch } from './frame-batch.ts'
 import { ConnectionPaths, FrameShare, type RoutedFrame } from './frame-shares.ts'
 import type { GatewayMessage, HostMessage } from './gateway-port.ts'
 
@@ -151,7 +152,7 @@ export class HostPort<Gateway> {
     this.#unsentBytes = 0
     if (batches.length === 0 || this.#active === undefined) return []
     const all = {
-      bytes: join(batches.map(({ bytes }) => bytes)),
+      bytes: joinBytes(batches.map(({ bytes }) => bytes)),
       count: batches.reduce((sum, { count }) => sum + count, 0),
     }
     const { fencing } = this.#active

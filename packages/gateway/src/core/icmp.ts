@@ -1,14 +1,6 @@
 /** Builds and parses ICMP echo replies and "destination unreachable" errors (RFC 792). */
-import {
-  checksumOf,
-  type End,
-  ICMP,
-  IP_AT,
-  IP_BYTES_MIN,
-  type Packet,
-  seal,
-  viewOf,
-} from './packet.ts'
+import { viewOf } from '@mycelium/interface/bytes'
+import { checksumOf, type End, ICMP, IP_AT, IP_BYTES_MIN, type Packet, seal } from './packet.ts'
 import { SEQUENCE_AT } from './tcp-segment.ts'
 
 const ECHO_REPLY = 0

@@ -1,5 +1,6 @@
 /** Parses IPv6 packets in Ethernet frames (RFC 8200). */
-import { checksumOf, HEADS as IPV4_HEADS, IP_AT, UDP, viewOf } from './packet.ts'
+import { viewOf } from '@mycelium/interface/bytes'
+import { checksumOf, HEADS as IPV4_HEADS, IP_AT, UDP } from './packet.ts'
 import { uint16At } from './tcp-segment.ts'
 
 export const IPV6 = 0x86dd

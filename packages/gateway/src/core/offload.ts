@@ -2,8 +2,9 @@
  * Does the checksum and segmentation offload that the kernel leaves to network cards, because
  * guests accept only complete frames.
  */
+import { viewOf } from '@mycelium/interface/bytes'
 import { type Ipv6Packet, readIpv6, sealIpv6 } from './ipv6.ts'
-import { IP_AT, type Packet, readPacket, seal, TCP, TCP_FLAGS_AT, viewOf } from './packet.ts'
+import { IP_AT, type Packet, readPacket, seal, TCP, TCP_FLAGS_AT } from './packet.ts'
 import type { TcpSegment } from './tcp-segment.ts'
 
 /**

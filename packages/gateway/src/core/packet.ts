@@ -1,4 +1,5 @@
 /** Parses IPv4 packets in Ethernet frames, and rewrites their addresses and ports. */
+import { viewOf } from '@mycelium/interface/bytes'
 import { ipv4Bytes } from '@mycelium/interface/ipv4'
 
 export const ICMP = 1
@@ -37,10 +38,6 @@ export interface Packet {
   /** The offsets in the frame of the transport header and of its checksum. */
   readonly bodyAt: number
   readonly sumAt: number
-}
-
-export function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
 /**

@@ -2,17 +2,9 @@
  * Joins consecutive segments of a TCP connection, so that one system call sends them. The kernel or
  * the network card splits them again, into the same frames (TCP segmentation offload).
  */
+import { viewOf } from '@mycelium/interface/bytes'
 import { OFFLOAD_HEADER_BYTES, writeOffloadHeader } from './offload.ts'
-import {
-  checksumOf,
-  fold,
-  IP_AT,
-  IP_BYTES_MIN,
-  readPacket,
-  TCP,
-  TCP_FLAGS_AT,
-  viewOf,
-} from './packet.ts'
+import { checksumOf, fold, IP_AT, IP_BYTES_MIN, readPacket, TCP, TCP_FLAGS_AT } from './packet.ts'
 import {
   ACK,
   ACK_AT,

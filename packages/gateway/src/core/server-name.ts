@@ -1,5 +1,5 @@
 /** Finds the name that a client asks for in the first bytes of a TLS or HTTP connection. */
-import { join } from './frame-batch.ts'
+import { joinBytes } from '@mycelium/interface/bytes'
 
 /** The name must be within this many bytes. A ClientHello with post-quantum keys has about 2 KB. */
 export const HELLO_BYTES_MAX = 16_384
@@ -49,7 +49,7 @@ function readRecords(bytes: Uint8Array): ServerName {
     at = start + (numberAt(bytes, start - 2, 2) || 0)
     fragments.push(bytes.subarray(start, at))
   }
-  const found = readHello(join(fragments))
+  const found = readHello(joinBytes(fragments))
   return found === 'incomplete' && at < bytes.length ? 'none' : found
 }
 

@@ -6,8 +6,9 @@
  * changes only its own entries, and sequence numbers decide to which entry a client's segment goes.
  */
 import type { MonotonicMs } from '@mycelium/interface'
+import { viewOf } from '@mycelium/interface/bytes'
 import { GatewayMessageError } from '../errors.ts'
-import { type End, viewOf } from './packet.ts'
+import { type End } from './packet.ts'
 import type { Scheme } from './server-name.ts'
 import { ahead } from './tcp-segment.ts'
 

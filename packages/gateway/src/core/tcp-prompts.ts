@@ -8,9 +8,10 @@
  * 4.2.3.9), but Linux lets them end one that is in its handshake.
  */
 import type { MonotonicMs } from '@mycelium/interface'
+import { viewOf } from '@mycelium/interface/bytes'
 import { hostUnreachable } from './icmp.ts'
 import type { Nat, Outgoing } from './nat.ts'
-import { type Packet, readPacket, seal, TCP, TCP_FLAGS_AT, viewOf } from './packet.ts'
+import { type Packet, readPacket, seal, TCP, TCP_FLAGS_AT } from './packet.ts'
 import { Recent } from './recent.ts'
 import { ACK, ACK_AT, FIN, HEADER_WORDS_AT, RESET, segmentFrame, SYN } from './tcp-segment.ts'
 

@@ -1,4 +1,5 @@
 /** Reads, builds and rewrites TCP segments (RFC 9293). Sequence numbers wrap at 32 bits. */
+import { viewOf } from '@mycelium/interface/bytes'
 import {
   checksumOf,
   type End,
@@ -9,7 +10,6 @@ import {
   seal,
   TCP,
   TCP_FLAGS_AT,
-  viewOf,
 } from './packet.ts'
 
 export const FIN = 0x01

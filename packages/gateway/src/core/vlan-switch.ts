@@ -1,6 +1,7 @@
 /** Switches the tagged frames (IEEE 802.1Q) of private networks between their members. */
+import { viewOf } from '@mycelium/interface/bytes'
 import { parseMac } from './ethernet.ts'
-import { addressOf, viewOf } from './packet.ts'
+import { addressOf } from './packet.ts'
 
 export interface VlanMember {
   readonly vm: string

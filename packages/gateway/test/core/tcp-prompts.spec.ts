@@ -1,7 +1,8 @@
+import { viewOf } from '@mycelium/interface/bytes'
 import { expect, it } from 'vitest'
 import { undelivered } from '../../src/core/icmp.ts'
 import { Nat } from '../../src/core/nat.ts'
-import { ICMP, type Packet, seal, UDP, viewOf } from '../../src/core/packet.ts'
+import { ICMP, type Packet, seal, UDP } from '../../src/core/packet.ts'
 import {
   CONNECTIONS_KEPT,
   PROMPTED_MAX,

@@ -1,8 +1,9 @@
 /** Envelopes, which hold a document and its signatures: signing, encoding and verification. */
+import { compareBytes, concatBytes } from '@mycelium/interface/bytes'
 import { ENVELOPE_BYTES_MAX, KEY_BYTES, SIGNATURE_BYTES, SIGNATURES_MAX } from '../constants.ts'
 import { DocumentError } from '../errors.ts'
 import { encodeCanonical, type CborValue } from '../wire.ts'
-import { compareBytes, readDocument } from './fields.ts'
+import { readDocument } from './fields.ts'
 import type { Crypto, DocumentKind, Envelope, Signer } from './model.ts'
 
 /** Returns the bytes that a signature covers: `mycelium/<kind>/1`, a zero byte, and the body. */
@@ -10,11 +11,7 @@ export function signedBytes(
   kind: DocumentKind | `consensus-${string}`,
   body: Uint8Array,
 ): Uint8Array {
-  const prefix = new TextEncoder().encode(`mycelium/${kind}/1\0`)
-  const bytes = new Uint8Array(prefix.byteLength + body.byteLength)
-  bytes.set(prefix)
-  bytes.set(body, prefix.byteLength)
-  return bytes
+  return concatBytes([new TextEncoder().encode(`mycelium/${kind}/1\0`), body])
 }
 
 export interface SignEnvelopeInit {

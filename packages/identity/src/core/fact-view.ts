@@ -1,8 +1,8 @@
 /** An `isolation-rotated` fact that counts. */
+import { compareBytes } from '@mycelium/interface/bytes'
 import { areEqual } from '../wire.ts'
 import { hexOf } from './authority-rules.ts'
 import { fullCertificatesSerial, isSclerotium } from './certificate.ts'
-import { compareBytes } from './fields.ts'
 import type { FactRecord } from './fact-record.ts'
 import type { Foundation } from './foundations.ts'
 import type { SignedRotation } from './key-chain.ts'

@@ -1,4 +1,5 @@
 /** Reads the fields of a canonical CBOR map, checks their bounds, and rejects unknown fields. */
+import { compareBytes } from '@mycelium/interface/bytes'
 import { DocumentError } from '../errors.ts'
 import { areEqual, decodeCanonical, type CborMap, type CborValue } from '../wire.ts'
 
@@ -152,16 +153,6 @@ function isAscending<T>(list: readonly T[], isBelow: (one: T, other: T) => boole
     const before = list[index - 1]
     return index === 0 || (before !== undefined && isBelow(before, item))
   })
-}
-
-/** Compares byte strings lexicographically. A prefix sorts first. */
-export function compareBytes(one: Uint8Array, other: Uint8Array): number {
-  const length = Math.min(one.byteLength, other.byteLength)
-  for (let index = 0; index < length; index++) {
-    const difference = (one[index] ?? 0) - (other[index] ?? 0)
-    if (difference !== 0) return difference
-  }
-  return one.byteLength - other.byteLength
 }
 
 /** Returns a sorted copy without duplicates. */

@@ -1,40 +1,23 @@
+import { concatBytes } from '@mycelium/interface/bytes'
 import { WIRE_FRAME_BYTES_MAX, WIRE_HEADER_BYTES } from '../constants.ts'
 
-/** Splits a byte stream into frames, each with a 2-byte big-endian length prefix. */
-export interface FrameReader {
-  /** Adds a chunk of any size. The reader takes ownership of it. */
-  push(bytes: Uint8Array): void
+/**
+ * Holds the bytes of a stream, and gives out frames with a 2-byte big-endian length prefix on
+ * demand, so that what follows the last one can go to another reader. It buffers at most one frame
+ * and one chunk, if the caller drains `next` after each `push`.
+ */
+export class FrameBuffer {
+  #pending: Uint8Array = new Uint8Array(0)
+
+  /** Adds a chunk of any size, and takes ownership of it. */
+  push(bytes: Uint8Array): void {
+    this.#pending = this.#pending.byteLength === 0 ? bytes : concatBytes([this.#pending, bytes])
+  }
+
   /**
    * Returns the next frame without its header, or `undefined` if more bytes are needed. `malformed`
    * means an empty or oversized frame, after which the stream is unusable.
    */
-  next(): Uint8Array | 'malformed' | undefined
-  /** Removes and returns the unconsumed bytes, for the stream's next reader. */
-  rest(): Uint8Array
-}
-
-/**
- * Creates a frame reader. It buffers at most one frame and one chunk, if the caller drains `next`
- * after each `push`.
- */
-export function createFrameReader(): FrameReader {
-  return new Reader()
-}
-
-class Reader implements FrameReader {
-  #pending: Uint8Array = new Uint8Array(0)
-
-  push(bytes: Uint8Array): void {
-    if (this.#pending.byteLength === 0) {
-      this.#pending = bytes
-      return
-    }
-    const joined = new Uint8Array(this.#pending.byteLength + bytes.byteLength)
-    joined.set(this.#pending)
-    joined.set(bytes, this.#pending.byteLength)
-    this.#pending = joined
-  }
-
   next(): Uint8Array | 'malformed' | undefined {
     const [high, low] = this.#pending
     if (high === undefined || low === undefined) return undefined
@@ -48,6 +31,7 @@ class Reader implements FrameReader {
     return frame
   }
 
+  /** Removes and returns the unconsumed bytes, for the stream's next reader. */
   rest(): Uint8Array {
     const rest = this.#pending
     this.#pending = new Uint8Array(0)

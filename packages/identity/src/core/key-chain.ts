@@ -2,6 +2,7 @@
  * The chain of network keys. It starts at the genesis key and continues by rotations numbered from
  * 1. Each is signed by the old and new keys, or in an emergency by the new key and the authorities.
  */
+import { compareBytes } from '@mycelium/interface/bytes'
 import {
   ENVELOPE_BYTES_MAX,
   KEY_BYTES,
@@ -11,7 +12,7 @@ import {
 } from '../constants.ts'
 import { DocumentError } from '../errors.ts'
 import { areEqual, encodeCanonical } from '../wire.ts'
-import { compareBytes, readDocument } from './fields.ts'
+import { readDocument } from './fields.ts'
 import { parseNetworkId } from './ids.ts'
 import type { KeyRotation } from './model.ts'
 

@@ -2,6 +2,7 @@
  * Join tokens, which `mycelium token create` prints and a new node presents once to be admitted.
  */
 import type { NodeId } from '@mycelium/interface'
+import { concatBytes } from '@mycelium/interface/bytes'
 import {
   ADDRESS_CHARS_MAX,
   ISSUER_ADDRESSES_MAX,
@@ -113,9 +114,5 @@ export const isTokenExpired = (
  * and the only form in which the issuer stores the secret.
  */
 export function tokenKeyOf(crypto: Pick<Crypto, 'sha256'>, secret: Uint8Array): Uint8Array {
-  const prefix = new TextEncoder().encode('mycelium/token/1')
-  const bytes = new Uint8Array(prefix.byteLength + secret.byteLength)
-  bytes.set(prefix)
-  bytes.set(secret, prefix.byteLength)
-  return crypto.sha256(bytes)
+  return crypto.sha256(concatBytes([new TextEncoder().encode('mycelium/token/1'), secret]))
 }

@@ -2,6 +2,7 @@
  * The welcome: what a joining or renewing node receives during the handshake. It is sent in parts,
  * and nothing in it is trusted until it is verified.
  */
+import { concatBytes } from '@mycelium/interface/bytes'
 import {
   ADDRESS_CHARS_MAX,
   ENVELOPE_BYTES_MAX,
@@ -92,14 +93,7 @@ export function createWelcomeReader(): WelcomeReader {
       if (part.index === 0) count = part.count
       if (part.count !== count || count > WELCOME_PARTS_MAX) return 'malformed'
       parts.push(part.data)
-      if (parts.length < count) return undefined
-      const whole = new Uint8Array(parts.reduce((sum, one) => sum + one.byteLength, 0))
-      let offset = 0
-      for (const one of parts) {
-        whole.set(one, offset)
-        offset += one.byteLength
-      }
-      return whole
+      return parts.length < count ? undefined : concatBytes(parts)
     },
   }
 }

@@ -3,7 +3,7 @@ import * as fc from 'fast-check'
 import { createSeededRandom } from '@mycelium/simulator'
 import { describe, expect, test } from 'vitest'
 import { HANDSHAKE_TIMEOUT_MS, WIRE_FRAME_BYTES_MAX } from '../../src/constants.ts'
-import { addFrameHeader, createFrameReader } from '../../src/core/frames.ts'
+import { addFrameHeader, FrameBuffer } from '../../src/core/frames.ts'
 import { decodeMessage } from '../../src/core/messages.ts'
 import { createAuthThrottle } from '../../src/core/auth-throttle.ts'
 import { newInitiator, newResponder, runPair, timeAt } from '../kit/handshake-pair.ts'
@@ -123,7 +123,7 @@ describe('frames', () => {
     await fc.assert(
       fc.property(frames, fc.array(fc.integer({ min: 1, max: 90 })), (list, cuts) => {
         const wire = Uint8Array.from(list.flatMap((frame) => [...addFrameHeader(frame)]))
-        const reader = createFrameReader()
+        const reader = new FrameBuffer()
         const read: Uint8Array[] = []
         const drain = (): void => {
           for (let frame = reader.next(); frame !== undefined; frame = reader.next()) {
@@ -153,7 +153,7 @@ describe('frames', () => {
       [0x40, 0x01],
       [0xff, 0xff],
     ]) {
-      const reader = createFrameReader()
+      const reader = new FrameBuffer()
       reader.push(Uint8Array.from(header))
       expect(reader.next()).toBe('malformed')
     }

@@ -1,3 +1,4 @@
+import { concatBytes } from '@mycelium/interface/bytes'
 import { encodePath } from './file-name.ts'
 import { type FolderNode, type TreeNode, walkTree } from './file-tree.ts'
 import { quoted, Refusal } from './refusal.ts'
@@ -44,7 +45,7 @@ export const TYPE_BITS = {
  * duplicated
  */
 export function writeCpio(entries: readonly CpioEntry[]): Uint8Array {
-  return concat([...cpioEntries(entries), cpioTrailer()])
+  return concatBytes([...cpioEntries(entries), cpioTrailer()])
 }
 
 /** Returns the records of {@link writeCpio} without the trailer, so that more can follow. */
@@ -105,7 +106,7 @@ export function countLinks(root: FolderNode): ReadonlyMap<TreeNode, number> {
 
 /** Returns the trailer, without which the kernel treats an archive as truncated. */
 export function cpioTrailer(): Uint8Array {
-  return concat(record('TRAILER!!!', { inode: 0, mode: 0, links: 1 }, EMPTY))
+  return concatBytes(record('TRAILER!!!', { inode: 0, mode: 0, links: 1 }, EMPTY))
 }
 
 interface TreeRecord {
@@ -190,14 +191,4 @@ function hex(value: number): string {
 
 function padding(length: number): Uint8Array {
   return new Uint8Array((4 - (length % 4)) % 4)
-}
-
-function concat(parts: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0))
-  let offset = 0
-  for (const part of parts) {
-    whole.set(part, offset)
-    offset += part.length
-  }
-  return whole
 }

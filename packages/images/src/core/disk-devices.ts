@@ -1,6 +1,7 @@
 /** Lists the devices that a guest sees on its disk, and explains a missing root file system. */
+import { viewOf } from '@mycelium/interface/bytes'
 import { findMark, ISO_MARK, type Mark } from './marks.ts'
-import { type ReadDisk, readPartitions, viewOf } from './partitions.ts'
+import { type ReadDisk, readPartitions } from './partitions.ts'
 import { BY_OWN_LOADER, Refusal } from './refusal.ts'
 
 export const WHOLE_DISK = '/dev/vda'

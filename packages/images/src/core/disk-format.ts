@@ -1,6 +1,7 @@
 /** Detects and validates the format of a disk image from its first bytes. */
+import { viewOf } from '@mycelium/interface/bytes'
 import { findMark, ISO_MARK, isTar, isZip, type Mark, textOf } from './marks.ts'
-import { SECTOR_BYTES, viewOf } from './partitions.ts'
+import { SECTOR_BYTES } from './partitions.ts'
 import { BY_OWN_LOADER, quoted, Refusal } from './refusal.ts'
 import { checkWholeVmdk, isDescriptor } from './vmdk.ts'
 

@@ -1,8 +1,9 @@
 /** Finds out how a disk boots, from its partition table or its El Torito catalog. */
+import { viewOf } from '@mycelium/interface/bytes'
 import { readDevices } from './disk-devices.ts'
 import { findMark, ISO_MARK } from './marks.ts'
 import type { OwnLoader } from './own-loader.ts'
-import { type ReadDisk, readPartitions, SECTOR_BYTES, viewOf } from './partitions.ts'
+import { type ReadDisk, readPartitions, SECTOR_BYTES } from './partitions.ts'
 import { Refusal } from './refusal.ts'
 
 export interface FirmwareChoice {

@@ -2,7 +2,8 @@
  * The layout of a disk that a guest can either read as a block device, or map as an NVDIMM
  * (ADR 138). A header describes the same file system in both ways.
  */
-import { SECTOR_BYTES, viewOf } from './partitions.ts'
+import { viewOf } from '@mycelium/interface/bytes'
+import { SECTOR_BYTES } from './partitions.ts'
 
 /** Linux adds persistent memory in steps of this size. The file system begins after the first. */
 export const MAPPED_STEP_BYTES = 2_097_152

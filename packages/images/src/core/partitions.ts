@@ -1,4 +1,5 @@
 /** Reads MBR and GPT (UEFI, 5.3) partition tables, and numbers partitions as Linux does. */
+import { viewOf } from '@mycelium/interface/bytes'
 import { findMark } from './marks.ts'
 
 /** Reads a range of a disk. Bytes beyond its end are zero. */
@@ -28,10 +29,6 @@ export function readPartitions(read: ReadDisk): readonly Partition[] {
   const extended = entries.find(isExtended)
   const logical = extended ? readLogical(read, extended.start) : []
   return [...entries.filter((one) => !isExtended(one)), ...logical]
-}
-
-export function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
 }
 
 function isExtended({ type }: Partition): boolean {

@@ -1,4 +1,5 @@
 /** Estimates the memory that a guest needs for an in-memory root file system. */
+import { concatBytes } from '@mycelium/interface/bytes'
 
 /** Linux's page size on x86-64 and arm64. Each file takes whole pages. */
 const PAGE_BYTES = 4_096
@@ -27,9 +28,7 @@ export class UnpackedSize {
       }
       const part = chunk.subarray(at, at + HEAD_BYTES - this.#head.length)
       at += part.length
-      const head = new Uint8Array(this.#head.length + part.length)
-      head.set(this.#head)
-      head.set(part, this.#head.length)
+      const head = concatBytes([this.#head, part])
       this.#head = head
       if (head.length === HEAD_BYTES) this.#read(String.fromCharCode(...head))
     }

@@ -2,8 +2,9 @@
  * Reads what a VMDK says about other files (VMware's Virtual Disk Format 5.0). The converter would
  * open any path in a descriptor, so it only ever gets one that is written here.
  */
+import { viewOf } from '@mycelium/interface/bytes'
 import { findMark, textOf } from './marks.ts'
-import { SECTOR_BYTES, viewOf } from './partitions.ts'
+import { SECTOR_BYTES } from './partitions.ts'
 import { quoted, Refusal } from './refusal.ts'
 
 /** The most extents of one disk. The largest disk has 513 when it is split at 2 GB. */

@@ -1,5 +1,6 @@
 /** Reads the directory of a zip archive, also in its 64-bit form (PKWARE's APPNOTE, section 4). */
-import { type ReadDisk, viewOf } from './partitions.ts'
+import { viewOf } from '@mycelium/interface/bytes'
+import { type ReadDisk } from './partitions.ts'
 import { quoted, Refusal } from './refusal.ts'
 
 export interface ZipEntry {

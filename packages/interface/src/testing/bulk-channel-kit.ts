@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { setImmediate as turn } from 'node:timers/promises'
 import type { BulkChannel, BulkMessage } from '../bulk-channel.ts'
 import type { BulkChannelSetup } from './bulk-channel-setup.ts'
 
@@ -55,12 +56,6 @@ export async function until(holds: () => boolean): Promise<void> {
 /** Waits long enough for a faulty channel to misbehave. */
 export async function rest(): Promise<void> {
   for (let turns = 0; turns < IDLE_TURNS; turns++) await turn()
-}
-
-async function turn(): Promise<void> {
-  await new Promise((resolve) => {
-    setImmediate(resolve)
-  })
 }
 
 /** Returns the total size of the largest bulk messages that fit beside the control reserve. */

@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import {
   KeyValueClosedError,
   KeyValueOutcomeUnknownError,
@@ -53,12 +54,10 @@ export class MemoryKeyValueLink {
     const call = new Call(kind, execute, reject)
     this.#calls.add(call)
     this.#send(call)
-    const onAbort = (): void => call.fail(signal?.reason)
-    signal?.addEventListener('abort', onAbort)
+    using _ = signal && addAbortListener(signal, () => call.fail(signal.reason))
     try {
       return await promise
     } finally {
-      signal?.removeEventListener('abort', onAbort)
       this.#calls.delete(call)
     }
   }

@@ -8,6 +8,7 @@ import type {
   BulkSendOptions,
   BulkStats,
 } from '../bulk-channel.ts'
+import { concatBytes } from '../bytes.ts'
 import {
   BulkAbortedError,
   BulkClosedError,
@@ -17,13 +18,7 @@ import {
   errorOf,
 } from '../errors.ts'
 import { MemoryInbox } from './memory-inbox.ts'
-import {
-  concat,
-  MemoryOutbox,
-  type OutgoingMessage,
-  partsOf,
-  SENDS_WAITING_MAX,
-} from './memory-outbox.ts'
+import { MemoryOutbox, type OutgoingMessage, partsOf, SENDS_WAITING_MAX } from './memory-outbox.ts'
 import { TypedTarget } from '../events.ts'
 
 export interface MemoryChannelConfig {
@@ -240,7 +235,7 @@ export class MemoryChannel extends TypedTarget<BulkChannelEvents> implements Bul
       const message = this.#outbox.peek(priority)
       if (message === undefined || !peer.#inbox.fits(priority, message.bytes)) return
       peer.#receivedBytes += message.bytes
-      peer.#inbox.push({ priority, bytes: concat(message) })
+      peer.#inbox.push({ priority, bytes: concatBytes(message.parts) })
       this.#outbox.acknowledge(priority)
     }
   }

@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import type { BulkMessage, BulkPriority } from '../bulk-channel.ts'
 
 /** The received messages that the consumer has not pulled yet, with a limit per class. */
@@ -59,10 +60,7 @@ export class MemoryInbox {
 
   /** Resolves at the next {@link push}, {@link end} or abort. It supports only one waiter. */
   async changed(signal: AbortSignal | undefined): Promise<void> {
-    await new Promise<void>((resolve) => {
-      this.#wake = resolve
-      signal?.addEventListener('abort', this.#wake)
-    })
-    signal?.removeEventListener('abort', this.#wake)
+    using _ = signal && addAbortListener(signal, () => this.#wake())
+    await new Promise<void>((resolve) => (this.#wake = resolve))
   }
 }

@@ -1,5 +1,7 @@
+import { addAbortListener } from 'node:events'
 import type { Bytes } from '../base.ts'
 import type { BulkPriority, BulkSendOptions } from '../bulk-channel.ts'
+import { concatBytes } from '../bytes.ts'
 
 /** The maximum number of waiting `send` calls, as {@link BulkChannel.send} specifies. */
 export const SENDS_WAITING_MAX = 1_024
@@ -19,12 +21,10 @@ interface Waiting {
   readonly reject: (reason: unknown) => void
 }
 
-interface Flush {
+interface Flush extends PromiseWithResolvers<void> {
   /** The number of messages of each class that must be acknowledged. */
   readonly control: number
   readonly bulk: number
-  readonly resolve: () => void
-  readonly reject: (error: Error) => void
 }
 
 /** The send queues of one end, per class: waiting calls and accepted messages. */
@@ -82,7 +82,7 @@ export class MemoryOutbox {
         const { message } = first
         if (this.#unacknowledged[priority] + message.bytes > this.#limits[priority]) break
         queue.shift()
-        if (!first.inPlace) message.parts = [concat(message)]
+        if (!first.inPlace) message.parts = [concatBytes(message.parts)]
         this.#unacknowledged[priority] += message.bytes
         this.acceptedBytes += message.bytes
         this.#accepted[priority].push(message)
@@ -110,33 +110,21 @@ export class MemoryOutbox {
 
   async flush(signal: AbortSignal | undefined): Promise<void> {
     signal?.throwIfAborted()
-    await new Promise<void>((resolve, reject) => {
-      const until = (priority: BulkPriority): number =>
-        this.#acknowledgedCount[priority] + this.#accepted[priority].length
-      const abort = (): void => {
-        this.#flushing.delete(flush)
-        reject(signal?.reason)
-      }
-      const settled = (): void => {
-        this.#flushing.delete(flush)
-        signal?.removeEventListener('abort', abort)
-      }
-      const flush: Flush = {
-        control: until('control'),
-        bulk: until('bulk'),
-        resolve: () => {
-          settled()
-          resolve()
-        },
-        reject: (error) => {
-          settled()
-          reject(error)
-        },
-      }
-      signal?.addEventListener('abort', abort, { once: true })
-      this.#flushing.add(flush)
-      this.#settleIfDone(flush)
-    })
+    const until = (priority: BulkPriority): number =>
+      this.#acknowledgedCount[priority] + this.#accepted[priority].length
+    const flush = {
+      ...Promise.withResolvers<void>(),
+      control: until('control'),
+      bulk: until('bulk'),
+    }
+    using _ = signal && addAbortListener(signal, () => flush.reject(signal.reason))
+    this.#flushing.add(flush)
+    this.#settleIfDone(flush)
+    try {
+      await flush.promise
+    } finally {
+      this.#flushing.delete(flush)
+    }
   }
 
   #settleIfDone(flush: Flush): void {
@@ -169,21 +157,4 @@ export function partsOf(message: Bytes): readonly Uint8Array[] {
       throw new TypeError(`message must be Bytes, got ${typeof part}`)
   }
   return parts
-}
-
-/** Concatenates the parts into a new array. */
-export function concat({
-  parts,
-  bytes,
-}: {
-  parts: readonly Uint8Array[]
-  bytes: number
-}): Uint8Array {
-  const whole = new Uint8Array(bytes)
-  let offset = 0
-  for (const part of parts) {
-    whole.set(part, offset)
-    offset += part.byteLength
-  }
-  return whole
 }

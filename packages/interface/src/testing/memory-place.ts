@@ -1,7 +1,9 @@
 import type { AbortOptions } from '../base.ts'
+import { equalBytes } from '../bytes.ts'
 import { PlaceChangedError, PlaceClosedError } from '../errors.ts'
 import { checkPlaceCall } from '../place.ts'
 import type { Place } from '../place.ts'
+import { unlessAborted } from '../system.ts'
 
 export interface MemoryPlaceCall {
   readonly type: 'create' | 'read' | 'write' | 'remove'
@@ -32,21 +34,16 @@ export function createMemoryPlace(init: MemoryPlaceInit = {}): Place {
     if (isClosed) throw new PlaceClosedError(NAME)
     signal?.throwIfAborted()
     if (around === undefined) return perform()
-    const aborted = Promise.withResolvers<never>()
-    const abort = (): void => aborted.reject(signal?.reason)
-    signal?.addEventListener('abort', abort)
-    try {
-      return await Promise.race([around(call, perform), aborted.promise])
-    } finally {
-      signal?.removeEventListener('abort', abort)
-    }
+    return await unlessAborted(around(call, perform), signal)
   }
 
   return {
     async create(path, data, options = {}) {
       checkPlaceCall(path, data, options.beside)
       return run({ type: 'create', path }, options, () => {
-        const changed = options.beside?.find((known) => !isSame(known.data, files.get(known.path)))
+        const changed = options.beside?.find(
+          (known) => !equalBytes(known.data, files.get(known.path)),
+        )
         if (changed !== undefined) throw new PlaceChangedError(NAME, changed.path)
         if (files.has(path)) return false
         files.set(path, new Uint8Array(data))
@@ -69,8 +66,4 @@ export function createMemoryPlace(init: MemoryPlaceInit = {}): Place {
       isClosed = true
     },
   }
-}
-
-function isSame(known: Uint8Array, found: Uint8Array | undefined): boolean {
-  return known.length === found?.length && known.every((byte, at) => byte === found[at])
 }

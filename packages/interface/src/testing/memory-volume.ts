@@ -1,5 +1,6 @@
 import type { AbortOptions, Bytes, FencingEpoch } from '../base.ts'
 import { type BlockVolume, checkBlockRange } from '../block-volume.ts'
+import { concatBytes } from '../bytes.ts'
 import {
   VolumeClosedError,
   VolumeFencedError,
@@ -7,7 +8,7 @@ import {
   VolumeReadOnlyError,
 } from '../errors.ts'
 import type { MemoryBlocks, VolumeOperation } from './memory-blocks.ts'
-import { concat, partsOf } from './memory-outbox.ts'
+import { partsOf } from './memory-outbox.ts'
 
 type Range = readonly [offset: number, length: number]
 
@@ -47,7 +48,7 @@ export class MemoryVolume implements BlockVolume {
     const parts = partsOf(source)
     const length = parts.reduce((sum, part) => sum + part.length, 0)
     await this.#run('write', [offset, length], options, () => {
-      this.#blocks.write(offset, length, concat({ parts, bytes: length }))
+      this.#blocks.write(offset, length, concatBytes(parts))
     })
   }
 

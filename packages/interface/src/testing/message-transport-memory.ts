@@ -1,4 +1,6 @@
+import { addAbortListener } from 'node:events'
 import type { AbortOptions, Bytes, Clock, Defaulted, NodeId } from '../base.ts'
+import { concatBytes, partsOf, totalLength } from '../bytes.ts'
 import { TransportLostError, TransportRefusedError, TransportUnreachableError } from '../errors.ts'
 import type { MessageTransport, MessageTransportEvents } from '../message-transport.ts'
 import { TypedTarget } from '../events.ts'
@@ -214,7 +216,6 @@ class MemoryTransport extends TypedTarget<MessageTransportEvents> implements Mes
       reject(error)
       if (lane.link.isUp) lane.remote.#cancel(this.self, id)
     }
-    const onAbort = (): void => giveUp(options.signal?.reason)
     const { clock } = this.#limits
     const cancelTimer =
       options.signal === undefined
@@ -222,12 +223,12 @@ class MemoryTransport extends TypedTarget<MessageTransportEvents> implements Mes
             giveUp(new TransportLostError(to, `none in ${REQUEST_LIMIT_MS} ms`))
           })
         : (): void => {}
-    options.signal?.addEventListener('abort', onAbort)
+    using _ =
+      options.signal && addAbortListener(options.signal, () => giveUp(options.signal?.reason))
     try {
       return await promise
     } finally {
       cancelTimer()
-      options.signal?.removeEventListener('abort', onAbort)
     }
   }
 
@@ -242,17 +243,11 @@ class MemoryTransport extends TypedTarget<MessageTransportEvents> implements Mes
 
   #copy(message: Bytes): Uint8Array {
     const parts = partsOf(message)
-    const length = lengthOf(parts)
+    const length = totalLength(parts)
     if (length > this.messageBytesMax) {
       throw new RangeError(`message must have at most ${this.messageBytesMax} bytes, got ${length}`)
     }
-    const bytes = new Uint8Array(length)
-    let offset = 0
-    for (const part of parts) {
-      bytes.set(part, offset)
-      offset += part.length
-    }
-    return bytes
+    return concatBytes(parts)
   }
 
   #hasRoom(lane: Lane, { length }: Uint8Array): boolean {
@@ -311,7 +306,7 @@ class MemoryTransport extends TypedTarget<MessageTransportEvents> implements Mes
       const code: unknown = error instanceof Error && 'code' in error ? error.code : undefined
       return typeof code === 'string' && CODE.test(code) ? code : 'ERR_TRANSPORT_HANDLER'
     }
-    return lengthOf(answer) > this.messageBytesMax
+    return totalLength(answer) > this.messageBytesMax
       ? 'ERR_TRANSPORT_ANSWER_TOO_LONG'
       : this.#copy(answer)
   }
@@ -322,12 +317,4 @@ class MemoryTransport extends TypedTarget<MessageTransportEvents> implements Mes
       ?.questions.get(id)
       ?.settle(typeof outcome === 'string' ? new TransportRefusedError(from, outcome) : outcome)
   }
-}
-
-function partsOf(message: Bytes): Uint8Array[] {
-  return message instanceof Uint8Array ? [message] : [...message]
-}
-
-function lengthOf(parts: readonly Uint8Array[]): number {
-  return parts.reduce((sum, part) => sum + part.length, 0)
 }

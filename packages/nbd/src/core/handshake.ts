@@ -1,3 +1,4 @@
+import { concatBytes } from '@mycelium/interface/bytes'
 import { OPTION_BYTES_MAX, PAYLOAD_BYTES_MAX } from '../constants.ts'
 import {
   CLIENT_FLAGS_BYTES,
@@ -183,7 +184,7 @@ export class Handshake {
     if (wanted.has(INFOS.DESCRIPTION) && description !== '') {
       replies.push(info(['u16', INFOS.DESCRIPTION], description))
     }
-    const bytes = joined([...replies, encodeOptionReply(option, 'ACK')])
+    const bytes = concatBytes([...replies, encodeOptionReply(option, 'ACK')])
     return option === OPTIONS.GO ? this.#transmit(found, bytes) : { type: 'send', bytes }
   }
 
@@ -216,19 +217,9 @@ function listed(option: number, { name, description }: ExportView): Uint8Array {
   return encodeOptionReply(option, 'SERVER', fields)
 }
 
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0))
-  let at = 0
-  for (const part of parts) {
-    bytes.set(part, at)
-    at += part.length
-  }
-  return bytes
-}
-
 const send = (...parts: readonly Uint8Array[]): HandshakeAction => ({
   type: 'send',
-  bytes: joined(parts),
+  bytes: concatBytes(parts),
 })
 
 const refuse = (option: number, type: OptionReplyName, message: string): HandshakeAction =>

@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { setTimeout } from 'node:timers/promises'
 import type { HaltOrder, ReleaseTry, SettingsTry } from '@mycelium/component'
 import type { CommandContext } from '@mycelium/component/cli'
@@ -114,10 +115,5 @@ async function isReadyBefore(daemon: Daemon, end: Promise<unknown>): Promise<boo
 }
 
 async function untilAborted(signal: AbortSignal): Promise<undefined> {
-  if (signal.aborted) return
-  await new Promise<void>((resolve) => {
-    signal.addEventListener('abort', () => {
-      resolve()
-    })
-  })
+  if (!signal.aborted) await once(signal, 'abort')
 }

@@ -1,6 +1,7 @@
 import { constants } from 'node:fs'
 import { basename } from 'node:path/posix'
 import { PLACE_FILE_BYTES_MAX } from '@mycelium/interface'
+import { ignoring } from '@mycelium/interface/errors'
 import { STORE_FILE_BYTES_MAX } from '../constants.ts'
 import { CONTENT, createdFile, createdFolder, folderNamesOf, unfinishedName } from '../layout.ts'
 import type { FilePart } from '../types.ts'
@@ -47,7 +48,7 @@ export class OpenedFolder {
   async making<T>(names: readonly string[], use: (folder: OpenedFolder) => Promise<T>): Promise<T> {
     const [name, ...rest] = names
     if (name === undefined) return use(this)
-    await this.#files.call('mkdir', this.#at(name), await this.#mode()).catch(unless('EEXIST'))
+    await this.#files.call('mkdir', this.#at(name), await this.#mode()).catch(ignoring('EEXIST'))
     await this.#sync()
     return this.within([name], (folder) => folder.making(rest, use))
   }
@@ -61,7 +62,7 @@ export class OpenedFolder {
     const name = basename(path)
     return this.within(folderNamesOf(path), async (folder) => {
       return (await folder.read(createdFile(name))) ?? folder.read(name)
-    }).catch(unless('ENOENT'))
+    }).catch(ignoring('ENOENT'))
   }
 
   /** Reads a written file of a file store, or a part of it. */
@@ -69,7 +70,7 @@ export class OpenedFolder {
     const name = basename(path)
     return this.within(folderNamesOf(path), (folder) =>
       part ? folder.#readPart(name, part) : folder.read(name, STORE_FILE_BYTES_MAX),
-    ).catch(unless('ENOENT'))
+    ).catch(ignoring('ENOENT'))
   }
 
   async read(
@@ -82,12 +83,12 @@ export class OpenedFolder {
   }
 
   #readPart(path: string, { offset, length }: FilePart): Promise<Uint8Array | undefined> {
-    return this.#files.call('part', this.#at(path), offset, length).catch(unless('ENOENT'))
+    return this.#files.call('part', this.#at(path), offset, length).catch(ignoring('ENOENT'))
   }
 
   async list(path: string): Promise<readonly string[]> {
     const list = (folder: OpenedFolder) => this.#files.call('files', folder.#path)
-    return (await this.within(path.split('/'), list).catch(unless('ENOENT'))) ?? []
+    return (await this.within(path.split('/'), list).catch(ignoring('ENOENT'))) ?? []
   }
 
   async create(name: string, data: Uint8Array): Promise<boolean> {
@@ -130,7 +131,7 @@ export class OpenedFolder {
         if (error.code !== 'EISDIR') throw error
         return this.#files.call('rmdir', at)
       })
-    }).catch(unless('ENOENT'))
+    }).catch(ignoring('ENOENT'))
   }
 
   #discard(path: string): Promise<void> {
@@ -150,16 +151,10 @@ export class OpenedFolder {
 
   /** Flushes the directory. Some network file systems cannot, and leave that to their server. */
   async #sync(): Promise<void> {
-    await this.#files.call('fsync', this.#descriptor).catch(unless('EINVAL', 'ENOTSUP'))
+    await this.#files.call('fsync', this.#descriptor).catch(ignoring('EINVAL', 'ENOTSUP'))
   }
 
   #at(path: string): string {
     return `${this.#path}/${path}`
-  }
-}
-
-function unless(...codes: readonly string[]): (error: NodeJS.ErrnoException) => undefined {
-  return (error) => {
-    if (!codes.includes(error.code ?? '')) throw error
   }
 }

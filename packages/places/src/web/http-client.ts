@@ -7,6 +7,7 @@ import {
   PlaceUnavailableError,
 } from '@mycelium/interface'
 import { connectPatiently } from '@mycelium/interface/net'
+import { readWhole } from '@mycelium/interface/streams'
 import { CONNECTIONS_MAX, TRIES_MAX } from '../constants.ts'
 import { isOwnHost } from '../own-host.ts'
 import { errorClassOf, TransientError } from '../transient.ts'
@@ -74,18 +75,9 @@ export class HttpClient {
   async fetch(message: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
     const response = await this.#send(message, signal, TRIES_MAX)
     const { bytesMax = PLACE_FILE_BYTES_MAX } = message
-    const parts: Buffer[] = []
-    let bytes = 0
-    for await (const part of response as AsyncIterable<Buffer>) {
-      bytes += part.length
-      if (bytes > bytesMax) throw new Error(`${message.path} has more than ${bytesMax} bytes`)
-      parts.push(part)
-    }
-    return {
-      status: response.statusCode ?? 0,
-      headers: response.headers,
-      body: Buffer.concat(parts),
-    }
+    const tooLong = (): Error => new Error(`${message.path} has more than ${bytesMax} bytes`)
+    const body = await readWhole(response, bytesMax, tooLong)
+    return { status: response.statusCode ?? 0, headers: response.headers, body }
   }
 
   /** Returns the error for an unexpected response, without its body, which may echo the request. */

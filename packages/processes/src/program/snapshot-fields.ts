@@ -1,4 +1,5 @@
 /** The encoding of a snapshot's fields. Each value has exactly one encoding. */
+import { concatBytes } from '@mycelium/interface/bytes'
 import { MEMORY_BYTES_MAX } from '../constants.ts'
 
 /** The unit in which zeros are left out. */
@@ -23,7 +24,7 @@ function isZero(block: Uint8Array): boolean {
 }
 
 /** Collects fields. Large byte strings are copied only by `finish`, and must not change before. */
-export class FieldWriter {
+export class SnapshotWriter {
   readonly #parts: Uint8Array[] = []
   #small: number[] = []
 
@@ -59,13 +60,7 @@ export class FieldWriter {
 
   finish(): Uint8Array<ArrayBuffer> {
     this.#flush()
-    const bytes = new Uint8Array(this.#parts.reduce((sum, part) => sum + part.length, 0))
-    let offset = 0
-    for (const part of this.#parts) {
-      bytes.set(part, offset)
-      offset += part.length
-    }
-    return bytes
+    return concatBytes(this.#parts)
   }
 
   #flush(): void {
@@ -74,8 +69,8 @@ export class FieldWriter {
   }
 }
 
-/** Reads what a {@link FieldWriter} has written, and throws if that is damaged. */
-export class FieldReader {
+/** Reads what a {@link SnapshotWriter} has written, and throws if that is damaged. */
+export class SnapshotReader {
   readonly #bytes: Uint8Array
   #offset = 0
   /** What may still be expanded. This suffices for the files and for the windows of all streams. */

@@ -1,7 +1,7 @@
 /** The stored form of a waiting program. The README describes it. */
 import { ByteBuffer } from '../core/wasi/byte-buffer.ts'
 import type { Descriptor, HostState, Inode, Stream } from '../core/wasi/state.ts'
-import { FieldReader, FieldWriter, type SparseBytes } from './snapshot-fields.ts'
+import { SnapshotReader, SnapshotWriter, type SparseBytes } from './snapshot-fields.ts'
 
 /** The letters `MYPS`. */
 const MAGIC: readonly number[] = [0x4d, 0x59, 0x50, 0x53]
@@ -19,10 +19,10 @@ export interface Snapshot<Memory> {
 
 export function encodeSnapshot(snapshot: Snapshot<Uint8Array>): Uint8Array<ArrayBuffer> {
   const { pageCount, globals, stack, memory, host } = snapshot
-  const to = new FieldWriter()
+  const to = new SnapshotWriter()
   const table = <T>(
     items: ReadonlyMap<number, T>,
-    write: (to: FieldWriter, item: T) => void,
+    write: (to: SnapshotWriter, item: T) => void,
   ): void =>
     to.list(
       [...items].sort(([one], [other]) => one - other),
@@ -46,8 +46,8 @@ export function encodeSnapshot(snapshot: Snapshot<Uint8Array>): Uint8Array<Array
 
 /** @throws {Error} if the bytes are damaged or have another format */
 export function decodeSnapshot(bytes: Uint8Array): Snapshot<SparseBytes> {
-  const from = new FieldReader(bytes)
-  const table = <T>(read: (from: FieldReader, key: number) => T): Map<number, T> =>
+  const from = new SnapshotReader(bytes)
+  const table = <T>(read: (from: SnapshotReader, key: number) => T): Map<number, T> =>
     new Map(
       from.list(() => {
         const key = from.number()
@@ -82,7 +82,7 @@ export function decodeSnapshot(bytes: Uint8Array): Snapshot<SparseBytes> {
   return snapshot
 }
 
-function writeInode(to: FieldWriter, inode: Inode): void {
+function writeInode(to: SnapshotWriter, inode: Inode): void {
   to.numbers(inode.type, inode.linkCount, inode.openCount, inode.parentId)
   to.numbers(inode.accessedNs, inode.modifiedNs, inode.changedNs)
   to.bytes(inode.content.bytes)
@@ -92,7 +92,7 @@ function writeInode(to: FieldWriter, inode: Inode): void {
   })
 }
 
-function readInode(from: FieldReader, id: number): Inode {
+function readInode(from: SnapshotReader, id: number): Inode {
   return {
     id,
     type: from.number(),
@@ -112,14 +112,14 @@ function readInode(from: FieldReader, id: number): Inode {
   }
 }
 
-function writeStream(to: FieldWriter, stream: Stream): void {
+function writeStream(to: SnapshotWriter, stream: Stream): void {
   to.bytes(stream.input.bytes)
   to.bytes(stream.output.bytes)
   to.numbers(stream.readOffset, stream.writtenOffset, stream.deliveredOffset)
   to.numbers(stream.isInputEnded, stream.isOutputEnded, stream.isClosed, stream.isReset)
 }
 
-function readStream(from: FieldReader, id: number): Stream {
+function readStream(from: SnapshotReader, id: number): Stream {
   return {
     id,
     input: new ByteBuffer(from.bytes()),
@@ -134,12 +134,12 @@ function readStream(from: FieldReader, id: number): Stream {
   }
 }
 
-function writeDescriptor(to: FieldWriter, descriptor: Descriptor): void {
+function writeDescriptor(to: SnapshotWriter, descriptor: Descriptor): void {
   const { target, id, flags, rights, inheritedRights, position } = descriptor
   to.numbers(target, id, flags, rights, inheritedRights, position)
 }
 
-function readDescriptor(from: FieldReader): Descriptor {
+function readDescriptor(from: SnapshotReader): Descriptor {
   return {
     target: from.number(),
     id: from.number(),

@@ -1,4 +1,5 @@
 import type { MonotonicMs } from '@mycelium/interface'
+import { joinBytes } from '@mycelium/interface/bytes'
 import { StreamError } from '../errors.ts'
 import { WIRE_BYTES_MAX } from '../wire.ts'
 
@@ -90,7 +91,7 @@ export class Reassembly {
     this.#bytes += length
     if (!isLast) return undefined
     this.drop(sender)
-    return { headLength: partial.headLength, bytes: joined(partial.parts) }
+    return { headLength: partial.headLength, bytes: joinBytes(partial.parts) }
   }
 
   /** Discards the sender's incomplete message. */
@@ -107,16 +108,4 @@ export class Reassembly {
       if (now - touchedAt >= REASSEMBLY_IDLE_MS) this.drop(sender)
     }
   }
-}
-
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  const [first] = parts
-  if (first !== undefined && parts.length === 1) return first
-  const whole = new Uint8Array(parts.reduce((sum, { byteLength }) => sum + byteLength, 0))
-  let at = 0
-  for (const part of parts) {
-    whole.set(part, at)
-    at += part.byteLength
-  }
-  return whole
 }

@@ -1,5 +1,7 @@
 import type { FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
+import { Serial } from '@mycelium/interface/serial'
+import { unlessAborted } from '@mycelium/interface/system'
 import { decodeReference, encodeReference, type LogItem } from '../core/log-items.ts'
 import { segmentName, snapshotName } from '../core/log-segments.ts'
 import type { LogWriter, ObsoleteFiles } from '../core/log-writer.ts'
@@ -45,7 +47,7 @@ export class SegmentedLog implements DiskLog {
   #lastIndex: LogIndex
   #newestSnapshot: LogIndex
   /** The queue that serializes snapshot writes and file deletions. */
-  #fileTasks: Promise<unknown> = Promise.resolve()
+  readonly #fileTasks = new Serial()
   #isSaving = false
   readonly #failing = new AbortController()
   readonly #closing = new AbortController()
@@ -168,50 +170,39 @@ export class SegmentedLog implements DiskLog {
     how: { readonly chunkBytes: number; readonly signal: AbortSignal },
   ): ReturnType<typeof writeSnapshot> {
     const { identity, folder } = this.#init
-    return this.#queueFileTask(() => writeSnapshot({ ...identity, folder, id }, { parts, ...how }))
+    return this.#fileTasks.run(() => writeSnapshot({ ...identity, folder, id }, { parts, ...how }))
   }
 
   async #keep(item: Extract<LogItem, { type: 'kept' }>): Promise<void> {
     const { id } = item.snapshot
     if (id.index <= this.#newestSnapshot) {
-      return await this.#queueFileTask(() => this.#remove({ segments: [], snapshots: [id] }))
+      return await this.#fileTasks.run(() => this.#remove({ segments: [], snapshots: [id] }))
     }
     this.#newestSnapshot = id.index
     await this.#unlessFailed(
       new Promise((done) => this.#commits.push({ item, bytes: 0, isHint: false, done })),
     )
     // Wait until the obsolete files are deleted.
-    await this.#fileTasks
+    await this.#fileTasks.idle
     this.failed.throwIfAborted()
   }
 
   async #unlessFailed(durable: Promise<void>): Promise<void> {
-    const { failed } = this
-    const { promise, resolve } = Promise.withResolvers<void>()
-    const onFailed = (): void => resolve()
-    failed.addEventListener('abort', onFailed)
-    await Promise.race([durable, promise])
-    failed.removeEventListener('abort', onFailed)
-    failed.throwIfAborted()
+    await unlessAborted(durable, this.failed)
+    this.failed.throwIfAborted()
   }
 
   /** Deletes the files that a newly durable snapshot has made obsolete. */
   #deleteObsolete(jobs: readonly Job[]): void {
     if (!jobs.some(({ item }) => refersToSnapshot(item))) return
     const obsoleteFiles = this.#writer.takeObsolete()
-    this.#queueFileTask(() => this.#remove(obsoleteFiles)).catch((error) => this.#fail(error))
+    this.#fileTasks.run(() => this.#remove(obsoleteFiles)).catch((error) => this.#fail(error))
   }
 
   /** Deletes files durably one by one, so that a crash cannot leave a gap. */
   async #remove({ segments, snapshots }: ObsoleteFiles): Promise<void> {
     const names = [...segments.map(segmentName), ...snapshots.map(snapshotName)]
     for (const name of names) await removeFile(join(this.#init.folder, name))
-  }
-
-  #queueFileTask<T>(task: () => Promise<T>): Promise<T> {
-    const result = this.#fileTasks.then(task)
-    this.#fileTasks = result.catch(() => undefined)
-    return result
   }
 
   #fail(error: unknown): void {
@@ -235,7 +226,7 @@ export class SegmentedLog implements DiskLog {
     }
     this.#commits.stop()
     await this.#commits.idle()
-    await this.#fileTasks
+    await this.#fileTasks.idle
     await this.#segments.close().finally(this.#init.unlock)
   }
 }

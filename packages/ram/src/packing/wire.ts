@@ -12,9 +12,9 @@
  * native/src/core/packing.h has the format of the steps. A message whose original has no bytes
  * empties the window.
  */
+import { viewOf } from '@mycelium/interface/bytes'
 import { MESSAGE_BYTES_MAX } from '../constants.ts'
 import { FrameError } from '../errors.ts'
-import { viewOf } from '../wire.ts'
 
 export const PACKED_HEAD_BYTES = 24
 /** The most bytes by which steps are longer than their original: `kPackingExtraBytes`. */

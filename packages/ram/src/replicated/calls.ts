@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import { unlessAborted } from '@mycelium/interface/system'
 import { BusyError, OutcomeUnknownError } from '../errors.ts'
 import { CALLS_WAITING_MAX, UPDATE_PAGES_MAX } from './constants.ts'
@@ -32,14 +33,9 @@ export class Calls {
     }
     const { promise, resolve, reject } = Promise.withResolvers<unknown>()
     const call = { ...work, resolve, reject }
-    const withdraw = (): void => void this.#waiting.delete(call)
     this.#waiting.add(call)
-    signal?.addEventListener('abort', withdraw)
-    try {
-      return await unlessAborted(promise, signal)
-    } finally {
-      signal?.removeEventListener('abort', withdraw)
-    }
+    using _ = signal && addAbortListener(signal, () => this.#waiting.delete(call))
+    return await unlessAborted(promise, signal)
   }
 
   /** Runs the calls of one checkpoint. No checkpoint may be captured meanwhile. */

@@ -4,8 +4,9 @@
  */
 import { once } from 'node:events'
 import { addAbortSignal } from 'node:stream'
-import type { BulkChannel, BulkChannelProvider, NodeId, Random } from '@mycelium/interface'
+import type { BulkChannel, NodeId, Random } from '@mycelium/interface'
 import { openSocket } from '@mycelium/interface/net'
+import { pause } from '@mycelium/interface/system'
 import type { LinkedChannel } from '../linked-channel.ts'
 import type { NodeChannels } from '../node-types.ts'
 import { NetBenchError } from './errors.ts'
@@ -72,9 +73,7 @@ async function untilLinksStay(channel: LinkedChannel, signal: AbortSignal): Prom
   const end = performance.now() + LINKS_MS
   let [count, since] = [channel.links().length, performance.now()]
   while (performance.now() < Math.min(end, since + LINKS_MS / 4)) {
-    await new Promise((resolve) => {
-      setTimeout(resolve, 20)
-    })
+    await pause(20, signal)
     signal.throwIfAborted()
     const now = channel.links().length
     if (now !== count) [count, since] = [now, performance.now()]

@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { connect, createServer, type ListenOptions, type Server, type Socket } from 'node:net'
 
 /** A proxy between two addresses that a test can cut or corrupt. */
@@ -39,9 +40,7 @@ export class Cable {
   }
 
   async listen(options: ListenOptions): Promise<ReturnType<Server['address']>> {
-    await new Promise<void>((resolve) => {
-      this.#server.listen(options, resolve)
-    })
+    await once(this.#server.listen(options), 'listening')
     return this.#server.address()
   }
 
@@ -79,8 +78,6 @@ export class Cable {
 
   async close(): Promise<void> {
     this.cut()
-    await new Promise<void>((resolve) => {
-      this.#server.close(() => resolve())
-    })
+    await this.#server[Symbol.asyncDispose]()
   }
 }

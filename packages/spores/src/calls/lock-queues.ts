@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import { LeaseFullError, LeaseUnavailableError } from '@mycelium/lease'
 
 /** The most callers of one process that wait for one lock. */
@@ -46,14 +47,9 @@ async function waitIn(queue: Set<Turn>, name: string, signal: AbortSignal): Prom
     throw new LeaseFullError(name, { limit: `${LOCK_CALLERS_MAX} callers of this process wait` })
   }
   const turn: Turn = Promise.withResolvers()
-  const leave = (): void => {
-    if (queue.delete(turn)) turn.reject(signal.reason)
-  }
   queue.add(turn)
-  signal.addEventListener('abort', leave)
-  try {
-    await turn.promise
-  } finally {
-    signal.removeEventListener('abort', leave)
-  }
+  using _ = addAbortListener(signal, () => {
+    if (queue.delete(turn)) turn.reject(signal.reason)
+  })
+  await turn.promise
 }

@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import {
   checkRange,
   type Clock,
@@ -6,6 +7,7 @@ import {
   type MonotonicMs,
   type NodeId,
 } from '@mycelium/interface'
+import { Alarm } from '@mycelium/interface/system'
 import { CALL_TIMEOUT_MS, MESSAGE_BYTES_MAX, PAUSE_MS_MAX } from '../constants.ts'
 import { ClientSession } from '../core/client/client-session.ts'
 import { Backoff } from '../core/client/backoff.ts'
@@ -27,7 +29,6 @@ import {
 } from './call.ts'
 import { type GroupNews, LeaderFinder } from './leader-finder.ts'
 import type { GroupClientDeps, LeaderSource, PrimaryClientInit } from './ports.ts'
-import { WakeTimer } from './wake-timer.ts'
 
 /**
  * The messages in flight for each kind of call. While one waits for the disk, another is in
@@ -50,7 +51,7 @@ export interface RequestOptions extends Pick<
 export class GroupCaller implements LeaderSource {
   readonly #deps: GroupClientDeps
   readonly #timeoutMs: number
-  readonly #timer: WakeTimer
+  readonly #timer: Alarm
   readonly #finder: LeaderFinder
   readonly #session = new ClientSession()
   readonly #writes: BatchLane
@@ -76,8 +77,8 @@ export class GroupCaller implements LeaderSource {
     checkRange('timeoutMs', this.#timeoutMs, [1, Number.MAX_SAFE_INTEGER])
     const batchesMax = init.batchesMax ?? BATCHES_UNDER_WAY
     checkRange('batchesMax', batchesMax, [1, Number.MAX_SAFE_INTEGER])
-    this.#timer = new WakeTimer(clock, () => this.#tick())
-    const arm = (at: MonotonicMs): void => this.#timer.arm(at)
+    this.#timer = new Alarm(clock, () => this.#tick())
+    const arm = (at: MonotonicMs): void => this.#timer.advance(at)
     this.#finder = new LeaderFinder({
       clock,
       random: random.fork('leader'),
@@ -209,7 +210,7 @@ export class GroupCaller implements LeaderSource {
     for (const call of this.#open) call.giveUp(new KeyValueClosedError())
     for (const lane of [this.#writes, this.#reads, this.#staleReads]) lane.close()
     this.#finder.close()
-    this.#timer.stop()
+    this.#timer.set(undefined)
   }
 
   // ---- calls
@@ -231,7 +232,7 @@ export class GroupCaller implements LeaderSource {
   #begin(lane: BatchLane, call: Call): void {
     if (!lane.add(call)) throw new KeyValueUnavailableError('too many calls are queued')
     this.#open.add(call)
-    this.#timer.arm(call.deadline)
+    this.#timer.advance(call.deadline)
     if (this.#isPumpDue) return
     // Calls made in the same turn are sent together.
     this.#isPumpDue = true
@@ -243,13 +244,8 @@ export class GroupCaller implements LeaderSource {
 
   async #untilAborted<T>(call: Call<T>, signal: AbortSignal | undefined): Promise<T> {
     if (signal === undefined) return await call.promise
-    const abort = (): void => call.abort(signal.reason)
-    signal.addEventListener('abort', abort)
-    try {
-      return await call.promise
-    } finally {
-      signal.removeEventListener('abort', abort)
-    }
+    using _ = addAbortListener(signal, () => call.abort(signal.reason))
+    return await call.promise
   }
 
   #openSession(): void {
@@ -266,7 +262,7 @@ export class GroupCaller implements LeaderSource {
       },
     })
     this.#open.add(call)
-    this.#timer.arm(call.deadline)
+    this.#timer.advance(call.deadline)
     call.promise.then(
       () => {
         this.#isOpening = false
@@ -275,7 +271,7 @@ export class GroupCaller implements LeaderSource {
       () => {
         // Retry if a call still needs the session, but always after a pause.
         this.#isOpening = false
-        this.#timer.arm(this.clock.now() + PAUSE_MS_MAX)
+        this.#timer.advance(this.clock.now() + PAUSE_MS_MAX)
       },
     )
     this.#reads.addFirst(call)
@@ -297,7 +293,7 @@ export class GroupCaller implements LeaderSource {
     let why: string | undefined
     for (const call of this.#open) {
       if (now < call.deadline) {
-        this.#timer.arm(call.deadline)
+        this.#timer.advance(call.deadline)
         break
       }
       why ??= [`no answer in ${this.#timeoutMs} ms`, this.#deps.obstacle?.()]
@@ -359,7 +355,7 @@ export class GroupCaller implements LeaderSource {
   #commonPorts(): Pick<LanePorts, 'ask' | 'arm'> {
     return {
       ask: (target, requests, signal) => this.#send(target, requests, signal),
-      arm: (at) => this.#timer.arm(at),
+      arm: (at) => this.#timer.advance(at),
     }
   }
 
@@ -370,7 +366,7 @@ export class GroupCaller implements LeaderSource {
       if (member !== undefined) return member
       this.#choiceAt = this.#choicePause.after(now)
     }
-    this.#timer.arm(this.#choiceAt)
+    this.#timer.advance(this.#choiceAt)
     return undefined
   }
 

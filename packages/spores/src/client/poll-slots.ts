@@ -1,7 +1,6 @@
 import type { Clock } from '@mycelium/interface'
-import { unlessAborted } from '@mycelium/interface/system'
+import { Alarm, unlessAborted } from '@mycelium/interface/system'
 import { POLL_EVERY_MS } from '../constants.ts'
-import { WakeTimer } from './wake-timer.ts'
 
 /** Limits how many watches of one client long-poll at once. The others poll together on a timer. */
 export class PollSlots {
@@ -9,12 +8,12 @@ export class PollSlots {
   #left: number
   readonly #waiting = new Set<() => void>()
   /** One timer serves all waiters. Separate timers would fire in separate turns. */
-  readonly #timer: WakeTimer
+  readonly #timer: Alarm
 
   constructor(clock: Clock, max: number) {
     this.#clock = clock
     this.#left = max
-    this.#timer = new WakeTimer(clock, () => [...this.#waiting].forEach((resolve) => resolve()))
+    this.#timer = new Alarm(clock, () => [...this.#waiting].forEach((resolve) => resolve()))
   }
 
   /**
@@ -39,12 +38,12 @@ export class PollSlots {
     signal.throwIfAborted()
     const { promise, resolve } = Promise.withResolvers<void>()
     this.#waiting.add(resolve)
-    this.#timer.arm(this.#clock.now() + POLL_EVERY_MS)
+    this.#timer.advance(this.#clock.now() + POLL_EVERY_MS)
     try {
       await unlessAborted(promise, signal)
     } finally {
       this.#waiting.delete(resolve)
-      if (this.#waiting.size === 0) this.#timer.stop()
+      if (this.#waiting.size === 0) this.#timer.set(undefined)
     }
   }
 }

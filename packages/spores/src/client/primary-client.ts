@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import {
   type AbortOptions,
   type Defaulted,
@@ -169,9 +170,8 @@ export class GroupClient implements PrimaryClient {
     }
     const deps = { caller: this.#caller, random: this.#deps.random, slots: this.#slots }
     const feed = new WatchFeed(new WatchPoller(deps, { ...range }, bytes), from)
-    const abort = (): void => feed.abort(signal?.reason)
     this.#watches.add(feed)
-    signal?.addEventListener('abort', abort)
+    using _ = signal && addAbortListener(signal, () => feed.abort(signal.reason))
     try {
       for (;;) {
         const batch = await feed.read()
@@ -182,7 +182,6 @@ export class GroupClient implements PrimaryClient {
     } finally {
       feed.end()
       this.#watches.delete(feed)
-      signal?.removeEventListener('abort', abort)
     }
   }
 

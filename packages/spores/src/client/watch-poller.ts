@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import {
   type Clock,
   type KeyRange,
@@ -100,8 +101,7 @@ export class WatchPoller implements WatchPorts {
   async #poll(node: NodeId, from: Revision, signal: AbortSignal): Promise<Changes> {
     const { clock } = this.#caller
     const ended = new AbortController()
-    const abort = (): void => ended.abort(signal.reason)
-    signal.addEventListener('abort', abort)
+    using _ = addAbortListener(signal, () => ended.abort(signal.reason))
     const cancel = clock.schedule(clock.now() + POLL_WAIT_MS + POLL_GRACE_MS, () => {
       ended.abort(new Error('the poll is not answered'))
     })
@@ -120,7 +120,6 @@ export class WatchPoller implements WatchPorts {
       throw new KeyValueUnavailableError(`${node} gave no answer`, { cause: error })
     } finally {
       cancel()
-      signal.removeEventListener('abort', abort)
     }
   }
 

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { removeFile, replaceFile, syncFolder } from '@mycelium/disk'
 import type { Random } from '@mycelium/interface'
 import { checkType } from '@mycelium/interface/arguments'
+import { ignoring } from '@mycelium/interface/errors'
 import { GENERATION_MAX } from '../constants.ts'
 
 const NAME = /^(0|[1-9][0-9]{0,9})\.([0-9a-f]{16})$/
@@ -109,10 +110,8 @@ export async function putAside(
 ): Promise<string> {
   const path = join(folder, group)
   const aside = `${path}.aside-${Buffer.from(random.bytes(ID_BYTES)).toString('hex')}`
-  await rename(path, aside).catch((error: NodeJS.ErrnoException) => {
-    // An earlier attempt moved it, but failed to make that durable.
-    if (error.code !== 'ENOENT') throw error
-  })
+  // An earlier attempt may have moved it, but failed to make that durable.
+  await rename(path, aside).catch(ignoring('ENOENT'))
   await syncFolder(folder)
   return aside
 }
@@ -122,10 +121,7 @@ export async function putAside(
  * an operator deletes them. Of two of one generation, earlier releases used the greater name.
  */
 export async function findGroup(folder: string): Promise<GroupName | undefined> {
-  const names = await readdir(folder).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return []
-    throw error
-  })
+  const names = (await readdir(folder).catch(ignoring('ENOENT'))) ?? []
   return names
     .map((name) => name.replace(ASIDE, ''))
     .filter((name) => generationOf(name) !== undefined)

@@ -1,4 +1,5 @@
 import type { Clock, Logger, MonotonicMs, NodeId } from '@mycelium/interface'
+import { Alarm } from '@mycelium/interface/system'
 import type { LeaseClientFrame, LeaseServerFrame } from '@mycelium/lease/core'
 import type { LeaseTransport } from '../client/ports.ts'
 import { EPOCHS_PER_GENERATION, LEASE_CLIENTS_MAX } from '../constants.ts'
@@ -9,7 +10,6 @@ import {
   isForLeaseClient,
   type LeaseServerMessage,
 } from './lease-wire.ts'
-import { WakeTimer } from '../client/wake-timer.ts'
 
 /** How long a client may be silent before it counts as gone and its requests are dropped. */
 export const LEASE_SILENT_MS = 10_000
@@ -53,12 +53,12 @@ export class LeaseLinks {
   readonly #clients = new Map<NodeId, Client>()
   readonly #ended = new AbortController()
   readonly #endLoop: (() => void) | undefined
-  readonly #timer: WakeTimer
+  readonly #timer: Alarm
   #isInCharge = false
 
   constructor(deps: LeaseLinksDeps) {
     this.#deps = deps
-    this.#timer = new WakeTimer(deps.clock, () => this.#evictSilent())
+    this.#timer = new Alarm(deps.clock, () => this.#evictSilent())
     const { transport, loop } = deps
     const { signal } = this.#ended
     const onMessage = ({ from, message }: { from: NodeId; message: Uint8Array }): void =>
@@ -93,7 +93,7 @@ export class LeaseLinks {
     this.inCharge(false)
     this.#ended.abort()
     this.#endLoop?.()
-    this.#timer.stop()
+    this.#timer.set(undefined)
     this.#clients.clear()
   }
 
@@ -170,7 +170,7 @@ export class LeaseLinks {
   /** Schedules the eviction of silent clients, as long as there are any clients. */
   #arm(): void {
     const [oldest] = this.#clients.values()
-    if (oldest !== undefined) this.#timer.arm(oldest.heardAt + LEASE_SILENT_MS)
+    if (oldest !== undefined) this.#timer.advance(oldest.heardAt + LEASE_SILENT_MS)
   }
 
   #evictSilent(): void {

@@ -1,7 +1,8 @@
+import { addAbortListener } from 'node:events'
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
+import { Alarm, PendingRequests } from '@mycelium/interface/system'
 import type { RaftMember } from '@mycelium/raft'
 import type { LocalServer } from '../client/ports.ts'
-import { WakeTimer } from '../client/wake-timer.ts'
 import { nodeOf } from '../core/membership/leader-membership.ts'
 import type {
   Command,
@@ -31,9 +32,9 @@ export class ReplicaServer implements LocalServer {
   readonly #raft: RaftMember<CommandResult>
   readonly #server: PrimaryServer
   readonly #leaseLinks: LeaseLinks
-  readonly #timer: WakeTimer
+  readonly #timer: Alarm
   readonly #onTick: (now: MonotonicMs) => void
-  readonly #waiting = new Map<number, PromiseWithResolvers<readonly PrimaryAnswer[]>>()
+  readonly #waiting = new PendingRequests<number, readonly PrimaryAnswer[]>()
   readonly #listening = new AbortController()
   #unobserve: (() => void) | undefined
   #lastKey = 0
@@ -52,7 +53,7 @@ export class ReplicaServer implements LocalServer {
     this.#deps = deps
     this.#raft = raft
     this.#onTick = onTick
-    this.#timer = new WakeTimer(clock, () => this.#tick())
+    this.#timer = new Alarm(clock, () => this.#tick())
     this.#server = new PrimaryServer(parts, {
       propose: (command, bytes, settle) => {
         raft.submit(bytes ?? encodeCommand(command), (outcome) => {
@@ -66,11 +67,7 @@ export class ReplicaServer implements LocalServer {
       confirm: (settle) => {
         raft.whenReadable((outcome) => settle(outcome === 'readable'))
       },
-      answer: (key, answers) => {
-        const waiting = this.#waiting.get(key)
-        this.#waiting.delete(key)
-        waiting?.resolve(answers)
-      },
+      answer: (key, answers) => this.#waiting.resolve(key, answers),
       reply: (to, frame) => this.#leaseLinks.reply(to, frame),
       inCharge: (isInCharge) => {
         logger.log(
@@ -134,18 +131,17 @@ export class ReplicaServer implements LocalServer {
   /** Stops the ticks and gives up the leadership. */
   fail(): void {
     this.#isStopped = true
-    this.#timer.stop()
+    this.#timer.set(undefined)
     this.#server.changed({ isLeader: false, term: 0 })
   }
 
   stop(): void {
     this.#isStopped = true
-    this.#timer.stop()
+    this.#timer.set(undefined)
     this.#listening.abort()
     this.#unobserve?.()
     this.#leaseLinks.stop()
-    for (const { reject } of this.#waiting.values()) reject(new NotKeeperError())
-    this.#waiting.clear()
+    this.#waiting.rejectEach(() => new NotKeeperError())
   }
 
   get isInCharge(): boolean {
@@ -176,24 +172,16 @@ export class ReplicaServer implements LocalServer {
   ): Promise<readonly PrimaryAnswer[]> {
     signal.throwIfAborted()
     const key = ++this.#lastKey
-    const waiting = Promise.withResolvers<readonly PrimaryAnswer[]>()
-    const abort = (): void => {
-      this.#server.cancel(key)
-      waiting.reject(signal.reason)
-    }
-    this.#waiting.set(key, waiting)
-    signal.addEventListener('abort', abort)
+    const answers = this.#waiting.wait(key, signal)
+    using _ = addAbortListener(signal, () => this.#server.cancel(key))
     try {
       this.#server.request(key, from, requests, this.#deps.clock.now())
-      return await waiting.promise
     } catch (error) {
       // The policy may have thrown.
-      this.#waiting.delete(key)
+      this.#waiting.reject(key, error)
       this.#server.cancel(key)
-      throw error
-    } finally {
-      signal.removeEventListener('abort', abort)
     }
+    return await answers
   }
 
   // ---- timers
@@ -213,7 +201,7 @@ export class ReplicaServer implements LocalServer {
 
   /** Sets the timer to the next deadline, unless it already fires by then. */
   #arm(): void {
-    if (!this.#isStopped) this.#timer.arm(this.#server.nextDeadline(this.#deps.clock.now()))
+    if (!this.#isStopped) this.#timer.advance(this.#server.nextDeadline(this.#deps.clock.now()))
   }
 
   /** Ticks a little early if a message has woken the process, so that the timer need not. */
@@ -223,7 +211,7 @@ export class ReplicaServer implements LocalServer {
 
   #tick(): void {
     const now = (this.#tickedAt = this.#deps.clock.now())
-    this.#timer.stop()
+    this.#timer.set(undefined)
     this.#server.tick(now)
     this.#onTick(now)
     this.#flushSoon()

@@ -1,6 +1,7 @@
 /** Gives a member whose `listen` has the port 0 a free port. */
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
+import { retry } from '@mycelium/interface/system'
 import { parseAddress, resolveStoreConfig } from './store-config.ts'
 import { ownerOf } from './store-directory.ts'
 import type { Store, StoreOptions } from './store-types.ts'
@@ -33,14 +34,11 @@ export async function openOnPort(
   const owner = await ownerOf(resolveStoreConfig(at(`${start}1`)).directory)
   if (owner?.startsWith(start)) return await open(at(owner))
   const { host } = parseAddress('listen', `${start}1`)
-  for (let tries = 1; ; tries++) {
-    try {
-      return await open(at(`${start}${await findFreePort(host)}`))
-    } catch (error) {
-      const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
-      if (!isTaken || tries === TRIES_MAX) throw error
-    }
-  }
+  const isTransient = (error: unknown): boolean =>
+    (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
+  return await retry({ isTransient, triesMax: TRIES_MAX }, async () =>
+    open(at(`${start}${await findFreePort(host)}`)),
+  )
 }
 
 async function findFreePort(host: string): Promise<number> {

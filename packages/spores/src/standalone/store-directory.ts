@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { lockFolder, makeFolders, makePrivate, replaceFile } from '@mycelium/disk'
 import type { NodeId } from '@mycelium/interface'
+import { ignoring } from '@mycelium/interface/errors'
 import { ForeignDirectoryError, StoreInUseError } from '../errors.ts'
 import { findGroup } from '../group/group.ts'
 import type { StoreConfig } from './store-config.ts'
@@ -52,10 +53,5 @@ export async function ownerOf(directory: string): Promise<string | undefined> {
 }
 
 async function readOwner(file: string): Promise<string | undefined> {
-  try {
-    return (await readFile(file, 'utf8')).trim()
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    throw error
-  }
+  return (await readFile(file, 'utf8').catch(ignoring('ENOENT')))?.trim()
 }

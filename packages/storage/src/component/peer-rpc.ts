@@ -1,4 +1,5 @@
 /** The RPC between nodes about volumes: JSON requests on channels, one at a time on each. */
+import { addAbortListener } from 'node:events'
 import { nodeId } from '@mycelium/component'
 import {
   PeerChannel,
@@ -181,7 +182,7 @@ export class PeerRpc {
     const { channel, messages } = over
     const node = channel.remote
     const end = (): void => channel.abort(new Error(`${node} is no longer waited for`))
-    signal.addEventListener('abort', end)
+    using _ = addAbortListener(signal, end)
     try {
       await channel.send(encodeJson(asked), { signal })
       const answer = await next(messages)
@@ -191,8 +192,6 @@ export class PeerRpc {
     } catch (error) {
       end()
       throw error
-    } finally {
-      signal.removeEventListener('abort', end)
     }
   }
 

@@ -1,4 +1,5 @@
 import { UsageError } from '@mycelium/component'
+import { bytesText } from '@mycelium/component/core'
 import { BLOCK_BYTES, VOLUME_BYTES_MAX } from '../constants.ts'
 import type { Behind } from '../core/record.ts'
 
@@ -20,11 +21,7 @@ export function parseSize(text: string): number {
 }
 
 export function renderSize(bytes: number): string {
-  const index = Math.max(
-    0,
-    [...UNITS].findLastIndex((_, at) => bytes >= 1_024 ** (at + 1)),
-  )
-  return `${Number((bytes / 1_024 ** (index + 1)).toFixed(2))} ${UNITS[index]}iB`
+  return bytesText(bytes, { decimals: 2, smallest: 'KiB' })
 }
 
 export function renderBehind(behind: Behind | undefined): string {

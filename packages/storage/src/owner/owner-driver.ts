@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import {
   type Clock,
   type FencingLease,
@@ -6,7 +7,7 @@ import {
   VolumeFencedError,
   VolumeIoError,
 } from '@mycelium/interface'
-import { Alarm } from '../alarm.ts'
+import { Alarm, PendingRequests } from '@mycelium/interface/system'
 import { CHUNK_BYTES } from '../chunks.ts'
 import { BLOCK_BYTES, LOG_BYTES_MAX, PIECE_BYTES, RETRY_MS } from '../constants.ts'
 import { REGION_BYTES } from '../core/disk-history/disk-history.ts'
@@ -75,7 +76,7 @@ export class OwnerDriver {
   readonly #self: NodeId
   readonly #core: Owner
   readonly #lines = new Map<number, { readonly node: NodeId; readonly line: Line }>()
-  readonly #calls = new Map<number, PromiseWithResolvers<Outcome>>()
+  readonly #calls = new PendingRequests<number, Outcome>()
   readonly #ended = new AbortController()
   readonly #tick: Alarm
   #cancelRetry: (() => void) | undefined
@@ -130,20 +131,10 @@ export class OwnerDriver {
     this.#ended.signal.throwIfAborted()
     signal?.throwIfAborted()
     const id = ++this.#lastId
-    const call = Promise.withResolvers<Outcome>()
-    const abort = (): void => {
-      call.reject(signal?.reason)
-      this.#step({ type: 'cancel', id })
-    }
-    this.#calls.set(id, call)
-    signal?.addEventListener('abort', abort)
-    try {
-      this.#step({ type: 'begin', id, operation })
-      return await call.promise
-    } finally {
-      this.#calls.delete(id)
-      signal?.removeEventListener('abort', abort)
-    }
+    const outcome = this.#calls.wait(id, signal)
+    using _ = signal && addAbortListener(signal, () => this.#step({ type: 'cancel', id }))
+    this.#step({ type: 'begin', id, operation })
+    return await outcome
   }
 
   /** Ends the owner at once. Pending and later operations reject with the reason. */
@@ -154,7 +145,7 @@ export class OwnerDriver {
     this.#tick.set(undefined)
     this.#cancelRetry?.()
     for (const { line } of this.#lines.values()) line.close()
-    for (const call of this.#calls.values()) call.reject(reason)
+    this.#calls.rejectEach(() => reason as Error)
     this.#deps.onEnded()
   }
 
@@ -195,7 +186,7 @@ export class OwnerDriver {
       case 'record':
         return this.#write(effect.record)
       case 'answer':
-        return this.#calls.get(effect.id)?.resolve(effect.outcome)
+        return this.#calls.resolve(effect.id, effect.outcome)
       case 'waiting':
         return this.#deps.emit('waiting', { id, reason: effect.reason })
       case 'copying':

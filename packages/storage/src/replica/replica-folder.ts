@@ -15,6 +15,7 @@ import {
   VolumeCorruptError,
   VolumeIoError,
 } from '@mycelium/interface'
+import { Serial } from '@mycelium/interface/serial'
 import {
   type FileVolumeOptions,
   isImageTruncated,
@@ -84,7 +85,7 @@ export class ReplicaFolder {
   #loan: BorrowedImage | undefined
   #openDisk: string | undefined
   /** Opening and closing take turns, because readers of snapshots do both besides the core. */
-  #turn: Promise<unknown> = Promise.resolve()
+  readonly #turns = new Serial()
 
   constructor(deps: ReplicaFolderDeps, folder: string) {
     this.#deps = deps
@@ -115,7 +116,7 @@ export class ReplicaFolder {
    * files if no owner has. An owner that comes or goes closes the result.
    */
   openSnapshots(): Promise<SnapshotVolume | undefined> {
-    return this.#inTurn(async () => {
+    return this.#turns.run(async () => {
       if (this.#blocks === undefined && (await mayHaveSnapshots(this.#folder)))
         this.#blocks = await this.#openBlocks({})
       return this.#snapshots
@@ -124,15 +125,9 @@ export class ReplicaFolder {
 
   /** Closes the files, unless an owner has them open. */
   closeSnapshots(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#turns.run(async () => {
       if (this.#openDisk === undefined) await this.#close()
     })
-  }
-
-  #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
-    const working = this.#turn.then(work)
-    this.#turn = working.catch(() => {}) // The caller gets the error.
-    return working
   }
 
   get #snapshots(): SnapshotVolume | undefined {
@@ -169,7 +164,7 @@ export class ReplicaFolder {
   async #perform(operation: DiskOperation): Promise<DiskResult | void> {
     switch (operation.type) {
       case 'open':
-        return await this.#inTurn(() => this.#open(operation.sizeBytes, operation.hello))
+        return await this.#turns.run(() => this.#open(operation.sizeBytes, operation.hello))
       case 'save':
         return await this.#save(operation.header)
       case 'write':
@@ -214,9 +209,9 @@ export class ReplicaFolder {
         await this.#snapshots.takeSnapshot(operation.snapshot)
         return this.#deps.onSnapshot?.(basename(this.#folder), operation.snapshot, 'taken')
       case 'close':
-        return await this.#inTurn(() => this.#close())
+        return await this.#turns.run(() => this.#close())
       case 'erase':
-        return await this.#inTurn(() => this.#erase())
+        return await this.#turns.run(() => this.#erase())
     }
   }
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import type { Clock } from '@mycelium/interface'
-import { Alarm } from '../alarm.ts'
+import { Alarm } from '@mycelium/interface/system'
 import { inspectReplica, ReplicaFolder, type ReplicaFolderDeps } from './replica-folder.ts'
 import { abandonedIn } from '../core/accept-loss.ts'
 import { ReplicaCore, type ReplicaInput } from '../core/replica.ts'

@@ -1,5 +1,6 @@
 /** A replica's side of the requests about its snapshots. */
 import { type Logger, VolumeClosedError, VolumeCorruptError } from '@mycelium/interface'
+import { retry } from '@mycelium/interface/system'
 import { SnapshotNotFoundError, type SnapshotVolume } from '@mycelium/volume'
 import { CHUNK_BYTES } from '../chunks.ts'
 import type { ReplicaFolder } from './replica-folder.ts'
@@ -14,15 +15,15 @@ export async function serveSnapshots(
   request: SnapshotRequest,
   logger: Logger | undefined,
 ): Promise<Reply> {
-  for (let tries = 1; ; tries++) {
-    try {
-      return await perform(await files.openSnapshots(), request)
-    } catch (error) {
-      if (error instanceof VolumeClosedError && tries < TRIES_MAX) continue
-      if (error instanceof SnapshotNotFoundError) return faultOf('missing')
-      logger?.log('warn', 'storage:disk', { operation: request.type, error: String(error) })
-      return faultOf(error instanceof VolumeCorruptError ? 'damaged' : 'broken')
-    }
+  const isTransient = (error: unknown): boolean => error instanceof VolumeClosedError
+  try {
+    return await retry({ isTransient, triesMax: TRIES_MAX }, async () =>
+      perform(await files.openSnapshots(), request),
+    )
+  } catch (error) {
+    if (error instanceof SnapshotNotFoundError) return faultOf('missing')
+    logger?.log('warn', 'storage:disk', { operation: request.type, error: String(error) })
+    return faultOf(error instanceof VolumeCorruptError ? 'damaged' : 'broken')
   }
 }
 

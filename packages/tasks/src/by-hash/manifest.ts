@@ -16,7 +16,7 @@ import {
   TIMEOUT_MS_MAX,
 } from '../constants.ts'
 import { TaskFrameError } from '../errors.ts'
-import { FieldReader } from '../wire.ts'
+import { TaskFields } from '../wire.ts'
 
 /** Names some bytes. */
 export interface BlobName {
@@ -75,7 +75,7 @@ export function seedOf(task: TaskManifest): Uint8Array {
 
 /** @throws {TaskFrameError} `ERR_TASKS_FRAME` */
 export function decodeTaskManifest(bytes: Uint8Array): TaskManifest {
-  const map = new FieldReader(bytes)
+  const map = new TaskFields(bytes)
   const texts = (key: string): string[] =>
     map.list(key, ARGUMENTS_MAX).map((one) => textOf(one, ARGUMENT_BYTES_MAX))
   const task = {
@@ -101,7 +101,7 @@ export function encodeResultManifest(result: ResultManifest): Uint8Array {
 
 /** @throws {TaskFrameError} `ERR_TASKS_FRAME`, also for a path that would leave its directory */
 export function decodeResultManifest(bytes: Uint8Array): ResultManifest {
-  const map = new FieldReader(bytes)
+  const map = new TaskFields(bytes)
   const result = {
     exitCode: map.integer('exitCode', 0, EXIT_CODE_MAX),
     trap: Buffer.from(map.bytes('trap', REASON_CHARS_MAX)).toString(),
@@ -135,15 +135,15 @@ function inputsOf({ module, input, files, args, env }: TaskManifest): object {
   return { module: nameOf(module), input: nameOf(input), files: files.map(fileOf), args, env }
 }
 
-function readName(map: FieldReader): BlobName {
+function readName(map: TaskFields): BlobName {
   const name = { hash: map.hash('hash'), sizeBytes: map.integer('sizeBytes', 0, BLOB_BYTES_MAX) }
   map.end()
   return name
 }
 
-function readFiles(map: FieldReader): BlobFile[] {
+function readFiles(map: TaskFields): BlobFile[] {
   return map.list('files', FILES_MAX).map((value) => {
-    const file = new FieldReader(value)
+    const file = new TaskFields(value)
     return { path: file.text('path', PATH_BYTES_MAX), ...readName(file) }
   })
 }

@@ -1,3 +1,5 @@
+import { addAbortListener } from 'node:events'
+
 /** A counting semaphore that serves its callers in order. */
 export class Permits {
   readonly #countMax: () => number
@@ -13,13 +15,12 @@ export class Permits {
   async take(signal: AbortSignal): Promise<Disposable> {
     signal.throwIfAborted()
     const { promise, resolve, reject } = Promise.withResolvers<void>()
-    const abort = (): void => {
+    using _ = addAbortListener(signal, () => {
       if (this.#waiting.delete(resolve)) reject(signal.reason)
-    }
-    signal.addEventListener('abort', abort)
+    })
     this.#waiting.add(resolve)
     this.#grant()
-    await promise.finally(() => signal.removeEventListener('abort', abort))
+    await promise
     return {
       [Symbol.dispose]: () => {
         this.#count--

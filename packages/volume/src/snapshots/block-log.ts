@@ -1,3 +1,4 @@
+import { Serial } from '@mycelium/interface/serial'
 import { BLOCK_BYTES, CHUNK_BYTES, TABLE_PAGE_CHUNKS } from '../constants.ts'
 import { SharedSync } from '../shared-sync.ts'
 import type { StoredFile } from '../stored-file.ts'
@@ -78,7 +79,7 @@ export class BlockLog {
   #padded = 0
   /** The batch that appends can still join, and the end of all batches. */
   #gathering: Batch | undefined
-  #committing: Promise<void> = Promise.resolve()
+  readonly #committing = new Serial()
   #checkpointing: Promise<void> | undefined
 
   private constructor([file, heads]: readonly [StoredFile, StoredFile], checkpoint: LogEnd) {
@@ -183,7 +184,7 @@ export class BlockLog {
   /** Begins a batch. Appends join it until the one before has ended and all its blocks are read. */
   #nextBatch(): Batch {
     const drafts: Batch['drafts'] = []
-    const committed = this.#committing.then(async () => {
+    const committed = this.#committing.run(async () => {
       const ready: Drafts[] = []
       // A failed read rejects only its own append.
       for (const one of drafts)
@@ -194,7 +195,6 @@ export class BlockLog {
       this.#gathering = undefined
       await this.#commit(ready)
     })
-    this.#committing = committed.catch(() => {})
     return { drafts, committed }
   }
 
@@ -247,7 +247,7 @@ export class BlockLog {
 
   /** Waits for all writes, and tries to leave nothing to replay. Nothing may append meanwhile. */
   async settle(): Promise<void> {
-    await this.#committing
+    await this.#committing.idle
     await this.#checkpointing
     if (this.#end.position > this.#checkpointed) await this.#checkpoint()
   }

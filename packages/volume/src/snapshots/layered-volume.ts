@@ -13,6 +13,7 @@ import {
 } from '@mycelium/interface'
 import { ABORT_OPTIONS, checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { errorOf } from '@mycelium/interface/errors'
+import { Serial } from '@mycelium/interface/serial'
 import {
   BLOCK_BYTES,
   CHUNK_BYTES,
@@ -68,7 +69,7 @@ export class LayeredVolume implements SnapshotVolume {
   /** Keeps overlapping changes in call order, although some must save chunks first. */
   readonly #order = new RangeQueue()
   readonly #bypass = new Bypass()
-  #merging: Promise<void> = Promise.resolve()
+  readonly #merging = new Serial()
   #closing: Promise<void> | undefined
 
   private constructor(init: LayeredVolumeInit) {
@@ -330,13 +331,11 @@ export class LayeredVolume implements SnapshotVolume {
 
   /** Merges each removed layer into its predecessor. The volume stays in use meanwhile. */
   #mergeRemoved(): Promise<void> {
-    const merging = this.#merging.then(async () => {
+    return this.#merging.run(async () => {
       for (let link; (link = this.#chain.links.find(({ isRemoved }) => isRemoved));) {
         await this.#merge(link)
       }
     })
-    this.#merging = merging.catch(() => {})
-    return merging
   }
 
   async #merge(link: Link): Promise<void> {

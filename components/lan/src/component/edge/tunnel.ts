@@ -3,8 +3,9 @@
  * three. It carries Ethernet frames, control messages in JSON, or the number of bytes received.
  */
 import type { Duplex } from 'node:stream'
-import { framesIn, type RateLimit, readBatch, TokenBucket } from '@mycelium/gateway'
-import type { Clock } from '@mycelium/interface'
+import { framesIn, readBatch } from '@mycelium/gateway'
+import { type Clock, type RateLimit, TokenBucket } from '@mycelium/interface'
+import { FrameSplitter } from '@mycelium/interface/bytes'
 import { errorOf } from '@mycelium/interface/errors'
 import type { ZodType } from 'zod'
 import { SendWindow, WINDOW_BYTES_MAX } from '../../core/send-window.ts'
@@ -47,10 +48,7 @@ export class Tunnel<Sent extends object, Received> {
   readonly #socket: Duplex
   readonly #budget: TokenBucket
   readonly #window = new SendWindow()
-  #unread: Buffer[] = []
-  #unreadBytes = 0
-  /** How many unread bytes are needed before another message can be complete. */
-  #neededBytes = HEADER_BYTES
+  readonly #splitter = new FrameSplitter({ headerBytes: HEADER_BYTES, bodyBytesOf, isCopied: true })
   #receivedBytes = 0
   #silentHeartbeats = 0
   #cancelHeartbeat = (): void => {}
@@ -114,20 +112,11 @@ export class Tunnel<Sent extends object, Received> {
 
   #take(chunk: Buffer): void {
     this.#silentHeartbeats = 0
-    this.#unread.push(chunk)
-    if ((this.#unreadBytes += chunk.length) < this.#neededBytes) return
     const before = this.#receivedBytes
-    let bytes = Buffer.concat(this.#unread)
-    while (!this.#socket.destroyed) {
-      const length = bytes.length < HEADER_BYTES ? 0 : bytes.readUIntBE(1, HEADER_BYTES - 1)
-      if (length > MESSAGE_BYTES_MAX) throw new RangeError(`a message has ${length} bytes`)
-      this.#neededBytes = HEADER_BYTES + length
-      if (bytes.length < this.#neededBytes) break
-      this.#handle(bytes.readUInt8(0), bytes.subarray(HEADER_BYTES, this.#neededBytes))
-      bytes = bytes.subarray(this.#neededBytes)
+    for (const body of this.#splitter.push(chunk)) {
+      if (this.#socket.destroyed) break
+      this.#handle(this.#splitter.header.getUint8(0), Buffer.from(body.buffer))
     }
-    this.#unread = [bytes]
-    this.#unreadBytes = bytes.length
     if (this.#receivedBytes > before) this.#acknowledge()
   }
 
@@ -165,6 +154,12 @@ export class Tunnel<Sent extends object, Received> {
       this.#deps.tick()
     })
   }
+}
+
+function bodyBytesOf(header: DataView): number {
+  const length = header.getUint32(0) & 0xff_ffff
+  if (length <= MESSAGE_BYTES_MAX) return length
+  throw new RangeError(`a message has ${length} bytes`)
 }
 
 function parseJson(bytes: Buffer): unknown {

@@ -1,5 +1,6 @@
 import type { NodeContext } from '@mycelium/component'
-import { type EdgePath, TokenBucket } from '@mycelium/gateway'
+import type { EdgePath } from '@mycelium/gateway'
+import { TokenBucket } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import { pause } from '@mycelium/interface/system'
 import {

@@ -1,8 +1,10 @@
 /** Chooses a subnet for the VMs of a dev network. */
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { NotReadyError } from '@mycelium/component'
+import { ignoring } from '@mycelium/interface/errors'
 import { parseIpv4 } from '@mycelium/interface/ipv4'
 import { freeNetworks, routesIn } from '../../core/free-networks.ts'
 import { formatIpv4Interface, type Ipv4Interface } from '../../core/ipv4.ts'
@@ -55,15 +57,8 @@ export function freeNetworksHere(length?: number): readonly Ipv4Interface[] {
  */
 export async function claimOf(address: string): Promise<(() => Promise<void>) | undefined> {
   const server = createServer((socket) => socket.destroy())
-  const { promise: listens, resolve, reject } = Promise.withResolvers<boolean>()
-  server.once('error', (error: NodeJS.ErrnoException) => {
-    if (error.code === 'EADDRINUSE') resolve(false)
-    else reject(error)
-  })
-  server.listen(`\0mycelium-dev-gateway/${address}`, () => resolve(true))
-  if (!(await listens)) return undefined
-  server.unref()
-  return async () => {
-    await new Promise<void>((closed) => server.close(() => closed()))
-  }
+  server.listen(`\0mycelium-dev-gateway/${address}`)
+  if (!(await once(server, 'listening').catch(ignoring('EADDRINUSE')))) return undefined
+  server.on('error', () => {}).unref() // A connection that is not accepted does no harm.
+  return () => server[Symbol.asyncDispose]()
 }

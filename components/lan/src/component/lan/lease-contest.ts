@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import { codeOf } from '@mycelium/component'
 import type { FencingLease, FencingLeases, LeaseInit, NodeId } from '@mycelium/interface'
 import { statusCodec, type VirtualIpStatus } from './gateway-state.ts'
@@ -76,16 +77,13 @@ export class LeaseContest {
     for (;;) {
       const request = (this.#request = new AbortController())
       const seize = this.#isHolderGone && init.wait !== false
-      const stop = (): void => request.abort()
       stopped.throwIfAborted()
-      stopped.addEventListener('abort', stop)
+      using _ = addAbortListener(stopped, () => request.abort())
       try {
         return await leases.acquire(this.#name, { ...init, seize }, { signal: request.signal })
       } catch (error) {
         if (codeOf(error) === 'ERR_LEASE_CHANGED') return undefined
         if (!request.signal.aborted) throw error
-      } finally {
-        stopped.removeEventListener('abort', stop)
       }
     }
   }

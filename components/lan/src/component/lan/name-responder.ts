@@ -1,6 +1,11 @@
 import type { Clock, MonotonicMs } from '@mycelium/interface'
 import { announcementOf, plainAnswerOf, type Query } from '../../core/mdns.ts'
-import { MDNS_GROUP, type MdnsSocket, type MdnsSockets, type Peer } from './mdns-sockets.ts'
+import {
+  MDNS_GROUP,
+  type ResponderSocket,
+  type ResponderSockets,
+  type Peer,
+} from './responder-sockets.ts'
 
 /** These two values come from RFC 6762, sections 6 and 8.3. */
 const REPEAT_MS_MIN = 1_000
@@ -8,7 +13,7 @@ const ANNOUNCEMENTS = 2
 
 interface Deps {
   readonly clock: Clock
-  readonly mdns: MdnsSockets
+  readonly mdns: ResponderSockets
   /** Returns true while the lease is valid. It is checked before each response. */
   mayAct(): boolean
 }
@@ -21,7 +26,7 @@ interface Init {
 /** An mDNS responder for the names of one address. */
 export class NameResponder implements Disposable {
   readonly #deps: Deps
-  readonly #socket: MdnsSocket
+  readonly #socket: ResponderSocket
   readonly #listening: Disposable
   /** For each name, when it was last announced and how many announcements are still due. */
   #names = new Map<string, { toldAt: MonotonicMs; owed: number }>()

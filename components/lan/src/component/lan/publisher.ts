@@ -28,7 +28,7 @@ import { type Duty, VirtualIpLease, type VirtualIpLeaseInit } from './virtual-ip
 import { bestLink, type ChosenLink, linksTo } from './link.ts'
 import { type Ability, cutOffAt, gatewaysWith, offerOf } from './gateway-state.ts'
 import { MachineWatches } from './machine-watches.ts'
-import { MdnsSockets } from './mdns-sockets.ts'
+import { ResponderSockets } from './responder-sockets.ts'
 import { NameRouter, type Routed } from './name-router.ts'
 import { type Relay, Relays } from './relays.ts'
 import {
@@ -78,7 +78,7 @@ export class Publisher implements AsyncDisposable {
   readonly #router: NameRouter
   readonly #addresses: SlotAddresses
   readonly #machines: MachineWatches
-  readonly #mdns: MdnsSockets
+  readonly #mdns: ResponderSockets
   /** The virtual IP leases, keyed by the JSON of their init. */
   readonly #addressLeases = new Map<string, VirtualIpLease>()
   readonly #stopped = new AbortController()
@@ -104,7 +104,7 @@ export class Publisher implements AsyncDisposable {
     this.#router = new NameRouter(deps, gateway)
     this.#addresses = new SlotAddresses(deps)
     this.#machines = new MachineWatches(deps.links)
-    this.#mdns = new MdnsSockets(deps.logger)
+    this.#mdns = new ResponderSockets(deps.logger)
     this.loop = new SettlingLoop(deps, {
       name: 'LAN',
       dueAt: () => (this.#mustPoll ? 0 : deps.clock.now() + REST_MS),

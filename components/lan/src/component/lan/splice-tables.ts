@@ -1,4 +1,5 @@
 /** Copies the tables of spliced connections between gateways. */
+import { addAbortListener } from 'node:events'
 import { PeerChannel, type PeerChannelDeps } from '@mycelium/component/peers'
 import { SPLICE_BYTES, SPLICES_MAX, type Splicing } from '@mycelium/gateway'
 import type { BulkChannel, Clock, MonotonicMs, NodeId } from '@mycelium/interface'
@@ -126,8 +127,7 @@ export class SpliceTables implements AsyncDisposable {
     const limit = { clock: this.#deps.clock, ms: TRANSFER_MS_MAX, signal: this.#stopped.signal }
     await withTimeout(limit, async (signal) => {
       const channel = await open(signal)
-      const abort = (): void => channel.abort(errorOf(signal.reason))
-      signal.addEventListener('abort', abort)
+      using _ = addAbortListener(signal, () => channel.abort(errorOf(signal.reason)))
       try {
         signal.throwIfAborted()
         await use(channel)
@@ -135,8 +135,6 @@ export class SpliceTables implements AsyncDisposable {
       } catch (error) {
         channel.abort(errorOf(error))
         throw error
-      } finally {
-        signal.removeEventListener('abort', abort)
       }
     })
   }

@@ -8,7 +8,7 @@ import { macIn } from '../virtual-mac.ts'
 import { AddressSilence } from './address-silence.ts'
 import { DhcpSlot } from './dhcp-slot.ts'
 import { LeaseContest, type LeaseContestDeps, type Won } from './lease-contest.ts'
-import type { MdnsSockets } from './mdns-sockets.ts'
+import type { ResponderSockets } from './responder-sockets.ts'
 import { NameResponder } from './name-responder.ts'
 import { type DhcpStatus, leaseNameOf, type VirtualIpStatus, statusCodec } from './gateway-state.ts'
 import { type Relay, Relays } from './relays.ts'
@@ -21,7 +21,7 @@ const PROBLEMS_MAX = 24
 
 export interface VirtualIpLeaseDeps extends DhcpVirtualIpDeps, LeaseContestDeps {
   readonly logger: Logger
-  readonly mdns: MdnsSockets
+  readonly mdns: ResponderSockets
   /** The network's id. */
   readonly network: string
   /** Returns true if the VM's active host is connected to this gateway. */

@@ -10,7 +10,7 @@ import type { NodeLinks } from '@mycelium/rhizomorph/component'
 import type { PrimaryState } from '@mycelium/spores/component'
 import { VM_TTL_MS } from '../../constants.ts'
 import { MachineWatches } from '../lan/machine-watches.ts'
-import { MdnsSockets } from '../lan/mdns-sockets.ts'
+import { ResponderSockets } from '../lan/responder-sockets.ts'
 import { VirtualIpLease, type VirtualIpLeaseInit } from '../lan/virtual-ip-lease.ts'
 
 export type AddressDeps = NodeContext & NodeLinks & PrimaryState
@@ -66,7 +66,7 @@ export class Candidate {
         ...deps,
         self: deps.membership.node,
         machines: new MachineWatches(deps.links),
-        mdns: new MdnsSockets(deps.logger),
+        mdns: new ResponderSockets(deps.logger),
         ttlMs: () => Math.max(VM_TTL_MS, deps.primary.status().pair?.leaseTtlMs ?? 0),
         virtualIps: { open },
         assigned: () => {},

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { codeOf, ConflictError, explainError, NotReadyError } from '@mycelium/component'
 import { type ArchiveHead, checkSignatures, verifyFolder } from '@mycelium/component/signed'
 import { messageOf, withoutRemedy } from '@mycelium/interface/errors'
-import { pause } from '@mycelium/interface/system'
+import { retry } from '@mycelium/interface/system'
 import { missingApproval } from '../approval.ts'
 import { ENTRY_FILE } from './constants.ts'
 import type { Context } from './context.ts'
@@ -73,12 +73,9 @@ async function wholeCopy(context: Context, addition: Addition): Promise<ArchiveH
 
 /** Repeats an attempt for a short time while it fails with `ERR_NODE_NOT_READY`. */
 async function patiently({ clock, stopped }: Context, attempt: () => unknown): Promise<void> {
-  for (const endMs = clock.now() + NEWS_MS_MAX; ; await pause(RETRY_MS, stopped, clock)) {
-    stopped.throwIfAborted()
-    try {
-      return void (await attempt())
-    } catch (error) {
-      if (codeOf(error) !== NotReadyError.kind.code || clock.now() >= endMs) throw error
-    }
-  }
+  const isTransient = (error: unknown): boolean => codeOf(error) === NotReadyError.kind.code
+  await retry(
+    { isTransient, msMax: NEWS_MS_MAX, pauseMs: RETRY_MS, signal: stopped, clock },
+    attempt,
+  )
 }

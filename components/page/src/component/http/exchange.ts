@@ -1,6 +1,7 @@
 /** One request with its response, and how to read and write JSON in it. */
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2'
 import { UsageError } from '@mycelium/component'
+import { readWhole } from '@mycelium/interface/streams'
 
 /** The objects of HTTP/1.1 have the same methods, as far as they are used here. */
 export interface Exchange {
@@ -18,16 +19,11 @@ export interface Exchange {
 
 /** Rejects with `ERR_NODE_USAGE` if the body is too long, or is no JSON. */
 export async function readJson({ request }: Exchange, bytesMax: number): Promise<unknown> {
-  const chunks: Buffer[] = []
-  let bytes = 0
+  const tooLong = (): Error => new UsageError(`a request may have at most ${bytesMax} bytes`)
   // The stream stays open after a refusal, so that the client gets its reason.
-  for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-    bytes += chunk.byteLength
-    if (bytes > bytesMax) throw new UsageError(`a request may have at most ${bytesMax} bytes`)
-    chunks.push(chunk)
-  }
+  const body = await readWhole(request.iterator({ destroyOnReturn: false }), bytesMax, tooLong)
   try {
-    return JSON.parse(Buffer.concat(chunks).toString())
+    return JSON.parse(body.toString())
   } catch {
     // The parser's message quotes the text, which may be secret.
     throw new UsageError('the body must be JSON')

@@ -2,7 +2,7 @@ import { Serial } from '@mycelium/interface/serial'
 import { unlessAborted } from '@mycelium/interface/system'
 import type { ServerChannel } from 'ssh2'
 import { PACKET_BYTES_MIN } from '../../constants.ts'
-import { ByteQueue } from '../../core/byte-queue.ts'
+import { PageQueue } from '../../core/page-queue.ts'
 import type { TerminalSize } from '../../core/route.ts'
 import {
   divertInput,
@@ -20,7 +20,7 @@ export class Channel {
   readonly #stream: ServerChannel
   readonly #closed: AbortSignal
   readonly #writes = new Serial()
-  readonly #input = new ByteQueue()
+  readonly #input = new PageQueue()
   readonly #openWindow: () => void
   #changed = Promise.withResolvers<void>()
   #size: TerminalSize | undefined

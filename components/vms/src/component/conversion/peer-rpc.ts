@@ -2,6 +2,7 @@
  * Runs the jobs of a conversion on other nodes. Each job has a channel, and ends with it. The host
  * reports its progress, and then its outcome, in JSON.
  */
+import { addAbortListener } from 'node:events'
 import { NotReadyError, withRemedy } from '@mycelium/component'
 import { PeerChannel, type PeerChannelDeps } from '@mycelium/component/peers'
 import type { BulkChannel, Clock, NodeId } from '@mycelium/interface'
@@ -71,7 +72,7 @@ async function askOther(
 ): Promise<boolean> {
   const channel = await channels.open(node, PURPOSE, { signal })
   const end = (): void => channel.abort(new Error('the job is not wanted any more'))
-  signal.addEventListener('abort', end)
+  using _ = addAbortListener(signal, end)
   try {
     signal.throwIfAborted()
     await channel.send(encode(job))
@@ -83,7 +84,6 @@ async function askOther(
     }
     throw new Error('the channel has ended')
   } finally {
-    signal.removeEventListener('abort', end)
     end()
   }
 }

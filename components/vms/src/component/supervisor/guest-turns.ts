@@ -1,4 +1,5 @@
 /** Queues the boots and copies of this machine's guests with its other heavy work. */
+import { once } from 'node:events'
 import type { HeavyWork } from '@mycelium/component'
 import type { Clock, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
@@ -63,7 +64,7 @@ export class GuestTurns {
     const job = { kind: 'copy', name: `the copy of ${vm}`, rank } as const
     using _turn = await heavyWork?.turn(job, { signal })
     grant()
-    if (!signal.aborted) await new Promise((resolve) => signal.addEventListener('abort', resolve))
+    if (!signal.aborted) await once(signal, 'abort')
   }
 
   async #boot(vm: string, request: TurnRequest): Promise<void> {

@@ -2,6 +2,7 @@
 import { type Finding, isReachable } from '@mycelium/component'
 import { measureMemory } from '@mycelium/fabric'
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
+import { Alarm } from '@mycelium/interface/system'
 import type { MemoryClaim, MemoryGrant } from '../../core/memory/memory-claims.ts'
 import { type GuestUse, type LedgerGuest, MemoryLedger } from '../../core/memory/memory-ledger.ts'
 import { isCold, isElastic } from '../../core/memory/vm-memory.ts'
@@ -38,13 +39,13 @@ export class LocalGrants implements Disposable {
   #surveyed: Promise<void> | undefined
   #guests: { availableMebibytes: number; uses: ReadonlyMap<string, GuestUse> } | undefined
   #measuredAt: MonotonicMs = -Infinity
-  #timer: { readonly at: MonotonicMs; readonly cancel: () => void } | undefined
-  #isStopped = false
+  readonly #alarm: Alarm
 
   constructor(deps: VmManagerDeps, hosts: LocalHosts, placement: Pick<Placement, 'withNeed'>) {
     this.#placement = placement
     this.#deps = deps
     this.#hosts = hosts
+    this.#alarm = new Alarm(deps.clock, () => this.#check())
     this.#ledger = new MemoryLedger(deps.membership.node)
     this.#served = [
       CLAIMS.serve(deps, ({ id, claim }, { from }) => ({ grant: this.#grant(id, claim, from) })),
@@ -106,8 +107,7 @@ export class LocalGrants implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#isStopped = true
-    this.#timer?.cancel()
+    this.#alarm[Symbol.dispose]()
     for (const one of this.#served) one[Symbol.dispose]()
   }
 
@@ -149,15 +149,10 @@ export class LocalGrants implements Disposable {
   }
 
   #checkIn(ms: number): void {
-    const { clock } = this.#deps
-    const at = clock.now() + ms
-    if (this.#isStopped || (this.#timer?.at ?? Infinity) <= at) return
-    this.#timer?.cancel()
-    this.#timer = { at, cancel: clock.schedule(at, () => this.#check()) }
+    this.#alarm.advance(this.#deps.clock.now() + ms)
   }
 
   #check(): void {
-    this.#timer = undefined
     this.#setGuests()
     this.#measure()
     const needs = this.#vms.flatMap((vm) => {

@@ -1,5 +1,7 @@
 import { randomBytes } from 'node:crypto'
+import { addAbortListener } from 'node:events'
 import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
+import { PendingRequests } from '@mycelium/interface/system'
 import { ConsoleTail } from '../../core/supervisor/console-tail.ts'
 import type { MemoryClaim, MemoryGrant } from '../../core/memory/memory-claims.ts'
 import type { MemoryComparison } from '../../schemas/host-figures.ts'
@@ -43,7 +45,7 @@ export interface LocalHostDeps {
 export class LocalHost {
   readonly #deps: LocalHostDeps
   readonly #channel: BulkChannel
-  readonly #questions = new Map<number, PromiseWithResolvers<Uint8Array>>()
+  readonly #questions = new PendingRequests<number, Uint8Array>()
   #verifying: (PromiseWithResolvers<MemoryComparison> & { readonly id: number }) | undefined
   /** What ends each turn that the host has asked for. */
   readonly #turns = new Map<number, AbortController>()
@@ -79,7 +81,7 @@ export class LocalHost {
     try {
       for await (const { bytes } of this.#channel.receive()) this.#told(decodeFromHost(bytes))
     } finally {
-      for (const { reject } of this.#questions.values()) reject(new Error('the host has ended'))
+      this.#questions.rejectEach(() => new Error('the host has ended'))
       for (const turn of this.#turns.values()) turn.abort()
       this.#verifying?.reject(new Error('its host process has ended'))
       for (const listener of this.#listeners) listener()
@@ -132,14 +134,9 @@ export class LocalHost {
   async asked(from: NodeId, question: Uint8Array): Promise<Uint8Array> {
     if (this.#questions.size >= QUESTIONS_MAX) throw new Error('too many requests are pending')
     const id = ++this.#lastId
-    const pending = Promise.withResolvers<Uint8Array>()
-    this.#questions.set(id, pending)
+    const answer = this.#questions.wait(id)
     this.tell({ type: 'asked', id, from, question })
-    try {
-      return await pending.promise
-    } finally {
-      this.#questions.delete(id)
-    }
+    return await answer
   }
 
   /** Has the host compare the guest's memory with its standbys. Rejects with why it cannot. */
@@ -147,17 +144,16 @@ export class LocalHost {
     signal?.throwIfAborted()
     if (this.#verifying) throw new Error('another comparison is under way')
     const verifying = { ...Promise.withResolvers<MemoryComparison>(), id: ++this.#lastId }
+    this.#verifying = verifying
     const cancel = (): void => {
       this.tell({ type: 'cancel-verify' })
       verifying.reject(signal?.reason)
     }
-    this.#verifying = verifying
-    signal?.addEventListener('abort', cancel)
+    using _ = signal && addAbortListener(signal, cancel)
     this.tell({ type: 'verify', id: verifying.id, checkpoints })
     try {
       return await verifying.promise
     } finally {
-      signal?.removeEventListener('abort', cancel)
       this.#verifying = undefined
     }
   }
@@ -188,10 +184,10 @@ export class LocalHost {
         this.#turns.get(message.id)?.abort()
         return void this.#turns.delete(message.id)
       case 'answered':
-        return this.#questions.get(message.id)?.resolve(message.answer)
+        return this.#questions.resolve(message.id, message.answer)
       case 'refused': {
         const { code, message: text } = message.failure
-        this.#questions.get(message.id)?.reject(Object.assign(new Error(text), { code }))
+        this.#questions.reject(message.id, Object.assign(new Error(text), { code }))
         return
       }
       case 'verified': {

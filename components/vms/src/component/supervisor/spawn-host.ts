@@ -76,12 +76,13 @@ export async function listenForReleases(
   const server = createServer()
   const sockets = takeMessages(server, giveBack)
   await rm(path, { force: true }) // left by a daemon that was killed
-  await new Promise<void>((resolve, reject) => server.once('error', reject).listen(path, resolve))
+  await once(server.listen(path), 'listening')
+  server.on('error', () => {}) // A connection was not accepted, so its lease expires instead.
   await chmod(path, 0o600)
   return {
     [Symbol.asyncDispose]: async () => {
       for (const socket of sockets) socket.destroy()
-      await new Promise((resolve) => server.close(resolve))
+      await server[Symbol.asyncDispose]()
     },
   }
 }

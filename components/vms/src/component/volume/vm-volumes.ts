@@ -1,8 +1,9 @@
-import { setTimeout } from 'node:timers/promises'
 import { codeOf, ConflictError, NotReadyError } from '@mycelium/component'
 import { writeDiskContent } from '@mycelium/endophyte'
 import type { BootImage } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
+import { ignoring } from '@mycelium/interface/errors'
+import { retry } from '@mycelium/interface/system'
 import type { FillDisk, Volumes, VolumeView } from '@mycelium/storage/component'
 import { diskBytesOf } from '../../core/disks/disk-growth.ts'
 import { type VmDefinition, volumeNameOf } from '../definition.ts'
@@ -170,14 +171,10 @@ export class VmVolumes {
   }
 
   async #erase(vm: VmDefinition, options: AbortOptions): Promise<void> {
-    for (let tries = 1; ; tries++) {
-      try {
-        return await this.#deps.volumes.remove(volumeNameOf(vm), options).catch(ifMissing)
-      } catch (error) {
-        if (codeOf(error) !== 'ERR_NODE_CONFLICT' || tries === CLOSING.triesMax) throw error
-      }
-      await setTimeout(CLOSING.pauseMs, undefined, options)
-    }
+    const isTransient = (error: unknown): boolean => codeOf(error) === 'ERR_NODE_CONFLICT'
+    await retry({ isTransient, ...CLOSING, signal: options.signal }, () =>
+      this.#deps.volumes.remove(volumeNameOf(vm), options).catch(ifMissing),
+    )
   }
 
   async #reach({ name, id }: VmDefinition, stage: Stage, options: AbortOptions): Promise<void> {
@@ -203,7 +200,4 @@ function placementOf({ hosts, rules = {} }: VmDefinition) {
   return { on: [...hosts], allow: [...hosts], rules }
 }
 
-function ifMissing(error: unknown): undefined {
-  if (codeOf(error) !== 'ERR_STORAGE_NOT_FOUND') throw error
-  return undefined
-}
+const ifMissing = ignoring('ERR_STORAGE_NOT_FOUND')

@@ -1,19 +1,14 @@
 /** Formats a project's volumes, files and passwords. */
 import { renderTable } from '@mycelium/component/cli'
+import { bytesText } from '@mycelium/component/core'
 import { writablePaths } from '../../core/apply/guest-model.ts'
 import type { ProjectSource } from '../../core/model/project-source.ts'
 import { emptyVolumes, shortVolumeName } from '../../core/apply/volume-changes.ts'
 import type { Result } from '../commands.ts'
 import { rows } from './deploy/lines.ts'
 
-const UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB']
-
 export function renderBytes(bytes: number): string {
-  const power = Math.max(
-    0,
-    UNITS.findLastIndex((_, at) => bytes >= 1_024 ** at),
-  )
-  return `${Number((bytes / 1_024 ** power).toFixed(1))} ${UNITS[power]}`
+  return bytesText(bytes, { decimals: 1, smallest: 'bytes' })
 }
 
 /** Returns the rows of a plan on data. For an existing project, its engine names the volumes. */

@@ -1,4 +1,4 @@
-import { pause, within } from '@mycelium/interface/system'
+import { retry, within } from '@mycelium/interface/system'
 import { PROXY_SERVICE } from '../../core/https/proxy-backends.ts'
 import type { ProxyCertificates } from '../../engine/apply/proxy.ts'
 import type { Context } from '../context.ts'
@@ -6,9 +6,8 @@ import { isUnreachable, withEngine } from '../guest/engine-access.ts'
 import { findGuest } from '../guest/vm.ts'
 
 const LIST_MS_MAX = 120_000
-/** How long a step is repeated while the guest is unreachable. It outlasts a daemon's restart. */
-const INTERRUPTION_MS_MAX = 60_000
-const RETRY_MS = 500
+/** A step is repeated for longer than a daemon takes to restart. */
+const RETRIES = { isTransient: isUnreachable, msMax: 60_000, pauseMs: 500 }
 
 /** What `PROJECTS_SERVICE` adds for the component that issues certificates. */
 export interface CertificatesOfProjects {
@@ -25,9 +24,11 @@ export function certificateAccess(context: Context): CertificatesOfProjects['wit
     const record = await context.records.find(project, { signal })
     const vm = record && (await findGuest(context, record, { signal }))
     if (!record || !vm || vm.state === 'stopped') return undefined
-    const retry = retrying(context, signal)
+    // Steps are repeated while the guest is unreachable. A failed check would discard a signed
+    // certificate, and the next one waits for minutes to spare the CA's rate limits.
+    const patience = { ...RETRIES, signal, clock: context.clock }
     return await withEngine(context, record, async (engine) => {
-      const services = await retry(() =>
+      const services = await retry(patience, () =>
         within(LIST_MS_MAX, signal, (signal) => engine.services({ signal })),
       )
       // After `--no-start`, the first check is due when the project starts.
@@ -37,27 +38,10 @@ export function certificateAccess(context: Context): CertificatesOfProjects['wit
       if (isUnstarted) return undefined
       const proxy = engine.certificates({ signal })
       return await work({
-        served: (name) => retry(() => proxy.served(name)),
-        request: (kind, names) => retry(() => proxy.request(kind, names)),
-        install: (kind, chain) => retry(() => proxy.install(kind, chain)),
+        served: (name) => retry(patience, () => proxy.served(name)),
+        request: (kind, names) => retry(patience, () => proxy.request(kind, names)),
+        install: (kind, chain) => retry(patience, () => proxy.install(kind, chain)),
       })
     })
-  }
-}
-
-/**
- * Returns a function that repeats a step while the guest is unreachable. A failed check would
- * discard a signed certificate, and the next one waits for minutes to spare the CA's rate limits.
- */
-function retrying({ clock }: Context, signal: AbortSignal) {
-  return async <Answer>(step: () => Promise<Answer>): Promise<Answer> => {
-    for (const until = clock.now() + INTERRUPTION_MS_MAX; ; await pause(RETRY_MS, signal, clock)) {
-      signal.throwIfAborted()
-      try {
-        return await step()
-      } catch (error) {
-        if (!isUnreachable(error) || clock.now() >= until) throw error
-      }
-    }
   }
 }

@@ -12,7 +12,7 @@ const HEADER_BYTES = 8
 export const LINE_BYTES_MAX = 65_536
 
 /** Demultiplexes the output of a container without a terminal. It buffers at most one header. */
-export class FrameReader {
+export class OutputDemultiplexer {
   readonly #header = new Uint8Array(HEADER_BYTES)
   #headerBytes = 0
   #restBytes = 0

@@ -2,6 +2,7 @@
  * The frames between a device's daemon and `guest/serial.c` of the package `images`. Each has a
  * byte for its type, two for the length of its payload, and that. Numbers are big-endian.
  */
+import { FrameSplitter, viewOf } from '@mycelium/interface/bytes'
 
 const HEADER_BYTES = 3
 export const PAYLOAD_BYTES_MAX = 4_096
@@ -41,34 +42,22 @@ export function encodeFrame(frame: ToGuest): Uint8Array {
   return bytes
 }
 
-export function joined(first: Uint8Array, second: Uint8Array): Uint8Array {
-  const both = new Uint8Array(first.length + second.length)
-  both.set(first)
-  both.set(second, first.length)
-  return both
-}
-
 export class FrameDecoder {
-  #rest: Uint8Array = new Uint8Array()
+  readonly #splitter = new FrameSplitter({
+    headerBytes: HEADER_BYTES,
+    bodyBytesOf: (header) => header.getUint16(1),
+    isCopied: true,
+  })
 
   /** @throws {RangeError} a frame is malformed */
   push(bytes: Uint8Array): FromGuest[] {
-    const frames: FromGuest[] = []
-    let rest = joined(this.#rest, bytes)
-    while (rest.length >= HEADER_BYTES) {
-      const [type = 0, high = 0, low = 0] = rest
-      const end = HEADER_BYTES + 256 * high + low
-      if (rest.length < end) break
-      frames.push(decode(type, rest.subarray(HEADER_BYTES, end)))
-      rest = rest.subarray(end)
-    }
-    this.#rest = rest
-    return frames
+    const { header } = this.#splitter
+    return Array.from(this.#splitter.push(bytes), (body) => decode(header.getUint8(0), body))
   }
 }
 
 function decode(type: number, bytes: Uint8Array): FromGuest {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+  const view = viewOf(bytes)
   if (type === TYPES.data) return { type: 'data', bytes }
   if (type === TYPES.ack) return { type: 'ack', offset: Number(view.getBigUint64(0)) }
   if (type === TYPES.hello)

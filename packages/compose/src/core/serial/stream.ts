@@ -1,6 +1,7 @@
 /** Numbers the bytes between a device and a guest, so that a new connection goes on exactly. */
 import type { MonotonicMs } from '@mycelium/interface'
-import { joined, PAYLOAD_BYTES_MAX, type ToGuest } from './frames.ts'
+import { concatBytes } from '@mycelium/interface/bytes'
+import { PAYLOAD_BYTES_MAX, type ToGuest } from './frames.ts'
 
 /** The most unacknowledged bytes that the guest accepts. */
 const WINDOW_BYTES = 16_384
@@ -88,7 +89,7 @@ export class SerialStream {
       if (rest.length > 0) this.#waiting.unshift({ ...next, bytes: rest })
       this.#inFlightReadAt = next.readAt
       this.#waitingBytes -= bytes.length
-      this.#inFlight = joined(this.#inFlight, bytes)
+      this.#inFlight = concatBytes([this.#inFlight, bytes])
       if (bytes.length > 0) frames.push({ type: 'data', bytes })
     }
     return frames

@@ -1,8 +1,9 @@
 /** A client for the Docker engine's HTTP API, over any stream. */
-import { setMaxListeners } from 'node:events'
+import { addAbortListener, setMaxListeners } from 'node:events'
 import { Agent, type ClientRequest, type IncomingMessage, request } from 'node:http'
 import { addAbortSignal, type Duplex, Readable } from 'node:stream'
 import { quoteForeign } from '@mycelium/interface/errors'
+import { readWhole } from '@mycelium/interface/streams'
 import { LineReader } from '../../core/engine-api/engine-output.ts'
 import { EngineRefusedError, EngineUnreachableError } from '../../errors.ts'
 
@@ -47,14 +48,9 @@ export class EngineConnections extends Agent {
     const { wanted } = options as { wanted: AbortSignal }
     // Use a separate signal, because the connection outlives the request that opens it.
     const connecting = new AbortController()
-    const abort = (): void => {
-      connecting.abort(wanted.reason)
-    }
-    wanted.addEventListener('abort', abort)
+    const listening = addAbortListener(wanted, () => connecting.abort(wanted.reason))
     this.#connect({ signal: connecting.signal })
-      .finally(() => {
-        wanted.removeEventListener('abort', abort)
-      })
+      .finally(() => listening[Symbol.dispose]())
       .then(
         (stream) => {
           done(null, stream.resume())
@@ -143,15 +139,8 @@ export class EngineApi {
   }
 
   async #whole(answer: Readable): Promise<Buffer> {
-    const chunks: Uint8Array[] = []
-    let bytes = 0
-    for await (const chunk of this.read(answer)) {
-      bytes += chunk.length
-      if (bytes > ANSWER_BYTES_MAX)
-        throw new EngineRefusedError("the engine's response is too long")
-      chunks.push(chunk)
-    }
-    return Buffer.concat(chunks)
+    const tooLong = (): Error => new EngineRefusedError("the engine's response is too long")
+    return await readWhole(this.read(answer), ANSWER_BYTES_MAX, tooLong)
   }
 
   async #send(

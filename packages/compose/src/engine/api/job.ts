@@ -3,7 +3,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import type { Duplex } from 'node:stream'
-import { FrameReader, LineReader } from '../../core/engine-api/engine-output.ts'
+import { OutputDemultiplexer, LineReader } from '../../core/engine-api/engine-output.ts'
 import { causeIn, failureMessage } from '../../core/apply/failure-message.ts'
 import {
   GUEST_ROOT,
@@ -173,7 +173,7 @@ export class Job {
   }
 
   async *#read(): AsyncGenerator<string, never> {
-    const frames = new FrameReader()
+    const frames = new OutputDemultiplexer()
     const lines = new LineReader()
     for await (const chunk of this.api.read(this.#stream)) {
       for (const { bytes } of frames.push(chunk)) yield* lines.push(bytes)

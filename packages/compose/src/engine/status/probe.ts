@@ -3,8 +3,9 @@
  * between two requests, and ends when nobody asks.
  */
 import { randomUUID } from 'node:crypto'
+import { addAbortListener } from 'node:events'
 import type { Duplex } from 'node:stream'
-import { FrameReader, LineReader } from '../../core/engine-api/engine-output.ts'
+import { OutputDemultiplexer, LineReader } from '../../core/engine-api/engine-output.ts'
 import { PROBE_BINDS } from '../../core/status/usage.ts'
 import { EngineUnreachableError } from '../../errors.ts'
 import type { EngineApi } from '../api/engine-api.ts'
@@ -105,21 +106,18 @@ async function closingOnFailure<Result>(
   signal: AbortSignal,
   work: () => Promise<Result>,
 ): Promise<Result> {
-  const abort = (): void => closed.abort(signal.reason)
-  signal.addEventListener('abort', abort)
+  using _ = addAbortListener(signal, () => closed.abort(signal.reason))
   try {
     signal.throwIfAborted()
     return await work()
   } catch (error) {
     closed.abort(error)
     throw error
-  } finally {
-    signal.removeEventListener('abort', abort)
   }
 }
 
 async function* linesOf(output: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
-  const [frames, reader] = [new FrameReader(), new LineReader()]
+  const [frames, reader] = [new OutputDemultiplexer(), new LineReader()]
   for await (const chunk of output) {
     for (const { bytes } of frames.push(chunk)) yield* reader.push(bytes)
   }

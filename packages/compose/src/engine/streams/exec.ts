@@ -1,7 +1,7 @@
 /** Runs a command in a service's container. */
 import { type Duplex, Readable } from 'node:stream'
 import { setTimeout } from 'node:timers/promises'
-import { FrameReader, type OutputPiece } from '../../core/engine-api/engine-output.ts'
+import { OutputDemultiplexer, type OutputPiece } from '../../core/engine-api/engine-output.ts'
 import { EngineUnreachableError, NoServiceError } from '../../errors.ts'
 import { containerOf } from '../resources/containers.ts'
 import { type EngineApi, unless } from '../api/engine-api.ts'
@@ -86,7 +86,7 @@ export function connectProcess(
     input.pipe(stream, { end: !terminal }).on('close', () => input.destroy())
   }
   async function* output(): AsyncGenerator<OutputPiece> {
-    const frames = new FrameReader()
+    const frames = new OutputDemultiplexer()
     try {
       for await (const bytes of api.read(stream))
         yield* terminal ? [{ stream: 'stdout', bytes } as const] : frames.push(bytes)

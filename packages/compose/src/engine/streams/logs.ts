@@ -1,7 +1,7 @@
 /** Reads and follows the logs of services. */
 import { PassThrough } from 'node:stream'
 import { Serial } from '@mycelium/interface/serial'
-import { FrameReader, LineReader } from '../../core/engine-api/engine-output.ts'
+import { OutputDemultiplexer, LineReader } from '../../core/engine-api/engine-output.ts'
 import { checkServices } from '../../core/status/service-status.ts'
 import {
   type Container,
@@ -146,7 +146,7 @@ async function* readLog(
   const chunks = await api
     .stream(`GET /containers/${container.Id}/logs`, { query })
     .catch(unless(404, 409, 501))
-  const frames = new FrameReader()
+  const frames = new OutputDemultiplexer()
   const readers = { stdout: new LineReader(), stderr: new LineReader() }
   let newest = 0n
   const lineOf = (stream: LogLine['stream'], text: string): LogLine => {

@@ -1,5 +1,5 @@
 /** Connects to one of the guest's serial ports, through a container that lasts as long as that. */
-import { FrameReader } from '../../core/engine-api/engine-output.ts'
+import { OutputDemultiplexer } from '../../core/engine-api/engine-output.ts'
 import { PORTS_FOLDER } from '../../core/serial/devices.ts'
 import type { EngineApi } from '../api/engine-api.ts'
 import { removeContainer, TOOLS_IMAGE, withShell } from '../api/job.ts'
@@ -43,7 +43,7 @@ export async function withSerialPort(
 }
 
 async function* outputOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const frames = new FrameReader()
+  const frames = new OutputDemultiplexer()
   for await (const chunk of chunks) {
     for (const { stream, bytes } of frames.push(chunk)) if (stream === 'stdout') yield bytes
   }

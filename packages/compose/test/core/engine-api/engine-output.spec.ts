@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import {
-  FrameReader,
+  OutputDemultiplexer,
   LINE_BYTES_MAX,
   LineReader,
 } from '../../../src/core/engine-api/engine-output.ts'
@@ -8,7 +8,7 @@ import {
 it('reads frames and lines split at any byte', () => {
   const bytes = Buffer.from('\x01\0\0\0\0\0\0\x04ü\na\x01\0\0\0\0\0\0\0\x02\0\0\0\0\0\0\x02e\n')
   for (let at = 0; at < bytes.length; at++) {
-    const frames = new FrameReader()
+    const frames = new OutputDemultiplexer()
     const readers = { stdout: new LineReader(), stderr: new LineReader() }
     const pieces = [bytes.subarray(0, at), bytes.subarray(at)].flatMap((one) => frames.push(one))
     expect(pieces.flatMap((one) => readers[one.stream].push(one.bytes))).toEqual(['ü', 'e'])
@@ -17,7 +17,7 @@ it('reads frames and lines split at any byte', () => {
 })
 
 it('rejects data that is not a frame', () => {
-  expect(() => new FrameReader().push(Buffer.from('HTTP/1.1'))).toThrow('garbled')
+  expect(() => new OutputDemultiplexer().push(Buffer.from('HTTP/1.1'))).toThrow('garbled')
 })
 
 it('splits a line that is too long', () => {

@@ -1,6 +1,7 @@
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { codeOf, NotReadyError } from '@mycelium/component'
+import { NotReadyError } from '@mycelium/component'
+import { ignoring } from '@mycelium/interface/errors'
 import { Serial } from '@mycelium/interface/serial'
 import { type Hash, oneOf, optional, struct } from '../../wire.ts'
 import { readHashedFile, writeHashedFile } from './files.ts'
@@ -29,10 +30,7 @@ export class ProposalStore {
   }
 
   async load(): Promise<void> {
-    const names = await readdir(this.#folder).catch((error: unknown) => {
-      if (codeOf(error) === 'ENOENT') return []
-      throw error
-    })
+    const names = (await readdir(this.#folder).catch(ignoring('ENOENT'))) ?? []
     for (const id of names.filter((name) => /^[0-9a-f]{64}$/.test(name))) {
       const item = await readHashedFile(join(this.#folder, id), ITEM).catch((error: unknown) => {
         // A corrupt proposal is fetched again from the nodes that approve it.

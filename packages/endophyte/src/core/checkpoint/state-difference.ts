@@ -5,6 +5,7 @@
  * The layout is little-endian: u32 length of the new state, then for each run of differing blocks
  * u32 offset, u32 length, bytes.
  */
+import { viewOf } from '@mycelium/interface/bytes'
 import { StateError } from '../../errors.ts'
 
 /** Smaller blocks send fewer equal bytes but more 8-byte headers. 64 suits scattered counters. */
@@ -12,9 +13,6 @@ const BLOCK_BYTES = 64
 
 /** The largest device state. A typical one has 170 KiB, and hot-plugged devices add to that. */
 export const STATE_BYTES_MAX: number = 8 * 1024 * 1024
-
-const viewOf = (bytes: Uint8Array): DataView =>
-  new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 
 /** Returns the delta that turns `base` into `next`. */
 export function encodeStateDifference(base: Uint8Array, next: Uint8Array): Uint8Array {

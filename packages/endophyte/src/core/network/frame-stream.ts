@@ -1,4 +1,5 @@
 /** QEMU's network sockets prefix each Ethernet frame with a 4-byte big-endian length. */
+import { concatBytes } from '@mycelium/interface/bytes'
 import { NetworkStreamError } from '../../errors.ts'
 
 const LENGTH_BYTES = 4
@@ -22,7 +23,7 @@ export class FrameStream {
    * @throws {NetworkStreamError} `ERR_ENDOPHYTE_NETWORK_STREAM`
    */
   push(bytes: Uint8Array): Uint8Array | undefined {
-    const all = this.#rest.length === 0 ? bytes : join(this.#rest, bytes)
+    const all = this.#rest.length === 0 ? bytes : concatBytes([this.#rest, bytes])
     const view = new DataView(all.buffer, all.byteOffset, all.byteLength)
     let end = 0
     while (end + LENGTH_BYTES <= all.length) {
@@ -79,11 +80,4 @@ export function padFrames(frames: Uint8Array): Uint8Array {
     at += LENGTH_BYTES + length
   }
   return padded.subarray(0, at)
-}
-
-function join(one: Uint8Array, other: Uint8Array): Uint8Array {
-  const joined = new Uint8Array(one.length + other.length)
-  joined.set(one)
-  joined.set(other, one.length)
-  return joined
 }

@@ -2,6 +2,7 @@
  * QMP without I/O: cuts bytes into lines, checks them, and matches replies with commands by id,
  * or by their order (QEMU, docs/interop/qmp-spec.rst).
  */
+import { concatBytes } from '@mycelium/interface/bytes'
 
 /**
  * The longest line accepted from QEMU. The longest reply, to `query-commands`, has about 20 KiB.
@@ -115,12 +116,7 @@ export class QmpSession {
   }
 
   #takeLine(): Uint8Array {
-    const line = new Uint8Array(this.#partBytes)
-    let offset = 0
-    for (const part of this.#parts) {
-      line.set(part, offset)
-      offset += part.length
-    }
+    const line = concatBytes(this.#parts)
     this.#parts = []
     this.#partBytes = 0
     return line

@@ -7,6 +7,7 @@
  * state that loads therefore never delays the other standbys.
  */
 import type { MonotonicMs } from '@mycelium/interface'
+import { equalBytes } from '@mycelium/interface/bytes'
 import { partsOf } from '../qemu/migration-stream.ts'
 import type { DeviceState } from '../checkpoint/state-difference.ts'
 
@@ -101,21 +102,16 @@ export class StateTrialCore {
     this.#isDoubted = false
     const { head, tail } = this.#state ?? {}
     if (head === undefined || tail === undefined) return []
-    if (!isSame(head, this.#head) || this.#parts.size > PARTS_MAX) this.#parts.clear()
+    if (!equalBytes(head, this.#head) || this.#parts.size > PARTS_MAX) this.#parts.clear()
     this.#head = head
     for (const part of partsOf(tail)) this.#parts.add(part)
     return []
   }
 
   #isKnown({ head, tail }: DeviceState): boolean {
-    if (!isSame(head, this.#head)) return false
+    if (!equalBytes(head, this.#head)) return false
     // A resync brings an equal head in a new array. Keeping it saves the comparison next time.
     this.#head = head
     return partsOf(tail).every((part) => this.#parts.has(part))
   }
-}
-
-function isSame(one: Uint8Array, other: Uint8Array | undefined): boolean {
-  if (one === other) return true
-  return one.length === other?.length && one.every((byte, index) => byte === other[index])
 }

@@ -1,5 +1,5 @@
-import { setTimeout } from 'node:timers/promises'
 import { codeOf, firstOf } from '@mycelium/component'
+import { retry } from '@mycelium/interface/system'
 import { type Daemon, type DaemonDeps, type DaemonInit, startDaemon } from '../daemon.ts'
 
 const ATTEMPTS_MAX = 60
@@ -10,12 +10,8 @@ const RETRY_MS = 500
  * data directory for itself, so this waits for it. Otherwise it rejects like `startDaemon`.
  */
 export async function startAgain(deps: DaemonDeps, init: DaemonInit): Promise<Daemon> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await startDaemon(deps, init)
-    } catch (error) {
-      if (codeOf(firstOf(error)) !== 'ERR_IDENTITY_LOCKED' || attempt === ATTEMPTS_MAX) throw error
-      await setTimeout(RETRY_MS)
-    }
-  }
+  const isTransient = (error: unknown): boolean => codeOf(firstOf(error)) === 'ERR_IDENTITY_LOCKED'
+  return await retry({ isTransient, triesMax: ATTEMPTS_MAX, pauseMs: RETRY_MS }, () =>
+    startDaemon(deps, init),
+  )
 }

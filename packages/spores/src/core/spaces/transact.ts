@@ -1,4 +1,5 @@
 /** Executes a transaction in a key space, atomically and in one revision. */
+import { compareBytes } from '@mycelium/interface/bytes'
 import { ownedBytes } from '../collections/owned-bytes.ts'
 import type {
   SpaceCompare,
@@ -85,14 +86,6 @@ function holdsOf(item: Omit<SpaceItem, 'previous'>, compare: SpaceCompare): bool
     case 'less':
       return order < 0
   }
-}
-
-function compareBytes(one: Uint8Array, other: Uint8Array): number {
-  const length = Math.min(one.length, other.length)
-  for (let at = 0; at < length; at++) {
-    if (one[at] !== other[at]) return (one[at] as number) - (other[at] as number)
-  }
-  return one.length - other.length
 }
 
 function refusalOf(

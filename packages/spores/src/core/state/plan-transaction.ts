@@ -1,5 +1,6 @@
 /** Computes a transaction's edits, or why it is refused, without changing the state. */
 import type { Compare, KeyRange, Mutation, NodeId, Transaction } from '@mycelium/interface'
+import { equalBytes } from '@mycelium/interface/bytes'
 import { REVISION_BYTES_MAX } from '../../constants.ts'
 import { compareKeys, isInRange, keyBytesOf } from '../collections/key-order.ts'
 import { changeBytes, itemBytes, type KeyEdit, type KeyValueHistory } from './key-value-history.ts'
@@ -41,13 +42,7 @@ export function planTransaction(
 function holds(compare: Compare, history: KeyValueHistory): boolean {
   const found = history.get(compare.key)
   if ('modRevision' in compare) return (found?.modRevision ?? 0n) === compare.modRevision
-  return found !== undefined && areEqual(found.value, compare.value)
-}
-
-function areEqual(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false
-  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false
-  return true
+  return found !== undefined && equalBytes(found.value, compare.value)
 }
 
 /** Accumulates mutations in order, each on top of the earlier ones. */

@@ -10,9 +10,10 @@ import {
   TransportRefusedError,
   TransportUnreachableError,
 } from '@mycelium/interface'
+import { partsOf, totalLength } from '@mycelium/interface/bytes'
 import { TypedTarget } from '@mycelium/interface/events'
-import { unlessAborted, withTimeout } from '@mycelium/interface/system'
-import { lengthOf, type LinkFrame, partsOf, type Payload } from './link-wire.ts'
+import { PendingRequests, withTimeout } from '@mycelium/interface/system'
+import type { LinkFrame, Payload } from './link-wire.ts'
 import type { MemberLink } from './member-link.ts'
 
 /** The timeout of a request without a signal, as the contract gives it. */
@@ -38,16 +39,12 @@ export interface LinkTransportInit {
   readonly handlersMax: number
 }
 
-interface Pending extends PromiseWithResolvers<Uint8Array> {
-  readonly link: MemberLink
-}
-
 export class LinkTransport extends TypedTarget<MessageTransportEvents> implements MessageTransport {
   readonly self: NodeId
   readonly messageBytesMax: number
   readonly #deps: LinkTransportDeps
   readonly #init: LinkTransportInit
-  readonly #pending = new Map<number, Pending>()
+  readonly #pending = new PendingRequests<number, Uint8Array, MemberLink>()
   /** The requests that are being handled, by link and id. */
   readonly #handling = new Map<MemberLink, Map<number, AbortController>>()
   /** The links of the clients that may be sent messages. They are not among the peers. */
@@ -87,13 +84,11 @@ export class LinkTransport extends TypedTarget<MessageTransportEvents> implement
     if (link === undefined) throw new TransportUnreachableError(to, 'it is not connected')
     if (link.isFull) throw new TransportUnreachableError(to, 'its queue is full')
     const id = (this.#lastId = (this.#lastId + 1) % REQUEST_IDS)
-    const pending = { ...Promise.withResolvers<Uint8Array>(), link }
-    this.#pending.set(id, pending)
+    const response = this.#pending.wait(id, signal, link)
     this.#send(link, 'request', id, payload)
     try {
-      return await unlessAborted(pending.promise, signal)
+      return await response
     } finally {
-      this.#pending.delete(id)
       if (signal.aborted) this.#send(link, 'cancel', id, NO_BYTES)
     }
   }
@@ -118,19 +113,20 @@ export class LinkTransport extends TypedTarget<MessageTransportEvents> implement
   }
 
   receive(link: MemberLink, { kind, id, payload }: LinkFrame): void {
-    const found = this.#pending.get(id)
-    const pending = found?.link === link ? found : undefined
+    const isAwaited = this.#pending.noteOf(id) === link
     switch (kind) {
       case 'message':
         return this.emit('message', { from: link.peer, message: payload })
       case 'request':
         return void this.#respond(link, id, payload)
       case 'response':
-        return pending?.resolve(payload)
-      case 'refusal':
-        return pending?.reject(
-          new TransportRefusedError(link.peer, Buffer.from(payload).toString()),
-        )
+        if (isAwaited) this.#pending.resolve(id, payload)
+        return
+      case 'refusal': {
+        const code = Buffer.from(payload).toString()
+        if (isAwaited) this.#pending.reject(id, new TransportRefusedError(link.peer, code))
+        return
+      }
       case 'cancel':
         return this.#handling.get(link)?.get(id)?.abort(new Error('the requester has given up'))
     }
@@ -138,10 +134,10 @@ export class LinkTransport extends TypedTarget<MessageTransportEvents> implement
 
   /** Ends the requests of a link in both directions. */
   ended(link: MemberLink, cause: Error): void {
-    for (const pending of this.#pending.values()) {
-      if (pending.link !== link) continue
-      pending.reject(new TransportLostError(link.peer, 'the connection ended', { cause }))
-    }
+    this.#pending.rejectEach(
+      (used) =>
+        used === link && new TransportLostError(link.peer, 'the connection ended', { cause }),
+    )
     for (const handling of this.#handling.get(link)?.values() ?? []) handling.abort(cause)
     this.#handling.delete(link)
     if (this.#clients.get(link.peer) !== link) return
@@ -159,7 +155,7 @@ export class LinkTransport extends TypedTarget<MessageTransportEvents> implement
     this.#handling.set(link, handling.set(id, gone))
     try {
       const response = partsOf(await this.#handler(link.peer, message, { signal: gone.signal }))
-      if (lengthOf(response) > this.messageBytesMax) refuse('ERR_TRANSPORT_ANSWER_TOO_LONG')
+      if (totalLength(response) > this.messageBytesMax) refuse('ERR_TRANSPORT_ANSWER_TOO_LONG')
       else this.#send(link, 'response', id, response)
     } catch (error) {
       const code = (error as { readonly code?: unknown } | undefined)?.code
@@ -175,7 +171,7 @@ export class LinkTransport extends TypedTarget<MessageTransportEvents> implement
 
   #checked(message: Bytes): Payload {
     const parts = partsOf(message)
-    const length = lengthOf(parts)
+    const length = totalLength(parts)
     if (length <= this.messageBytesMax) return parts
     const limit = `at most ${this.messageBytesMax} bytes`
     throw new RangeError(`message must have ${limit}, got ${length}`)

@@ -8,7 +8,7 @@
  * | 1     | the length of the transport's name                      |
  * | rest  | that name, then the payload, or the code of a refusal   |
  */
-import type { Bytes } from '@mycelium/interface'
+import { partsOf, totalLength } from '@mycelium/interface/bytes'
 import { SporesWireError } from '../../errors.ts'
 
 const KINDS = ['message', 'request', 'response', 'refusal', 'cancel'] as const
@@ -29,23 +29,16 @@ export type Payload = Uint8Array | readonly Uint8Array[]
 /** A frame to send, whose payload may be in parts. They are copied only once. */
 export type OutgoingFrame = Omit<LinkFrame, 'payload'> & { readonly payload: Payload }
 
-export function lengthOf(payload: Payload): number {
-  return partsOf(payload).reduce((sum, { length }) => sum + length, 0)
-}
-
-export function partsOf(payload: Bytes): readonly Uint8Array[] {
-  return payload instanceof Uint8Array ? [payload] : [...payload]
-}
-
 /** Encodes a frame into a new buffer. */
 export function encodeLinkFrame({ kind, id, transport, payload }: OutgoingFrame): Uint8Array {
-  const bytes = Buffer.allocUnsafe(HEAD_BYTES + transport.length + lengthOf(payload))
+  const parts = partsOf(payload)
+  const bytes = Buffer.allocUnsafe(HEAD_BYTES + transport.length + totalLength(parts))
   bytes[0] = KINDS.indexOf(kind)
   bytes.writeUInt32BE(id, 1)
   bytes[HEAD_BYTES - 1] = transport.length
   bytes.write(transport, HEAD_BYTES, 'latin1')
   let at = HEAD_BYTES + transport.length
-  for (const part of partsOf(payload)) {
+  for (const part of parts) {
     bytes.set(part, at)
     at += part.length
   }

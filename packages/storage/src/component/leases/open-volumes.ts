@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events'
 import { ConflictError } from '@mycelium/component'
 import type { Logger, NodeId } from '@mycelium/interface'
 import { unlessAborted } from '@mycelium/interface/system'
@@ -99,15 +100,10 @@ export class OpenVolumes implements AsyncDisposable {
     })
     this.#used.set(id, leased)
     void leased.ended.then(() => this.#forget(this.#used, id))
-    const abort = (): void => void leased.end(signal.reason)
-    signal.addEventListener('abort', abort)
-    try {
-      const used = await leased.opened
-      leased.signal.throwIfAborted()
-      return { ...used, [Symbol.asyncDispose]: () => leased.end() }
-    } finally {
-      signal.removeEventListener('abort', abort)
-    }
+    using _ = addAbortListener(signal, () => void leased.end(signal.reason))
+    const used = await leased.opened
+    leased.signal.throwIfAborted()
+    return { ...used, [Symbol.asyncDispose]: () => leased.end() }
   }
 
   /** Runs a job on a volume. Rejects if another node holds the lease, or this node loses it. */

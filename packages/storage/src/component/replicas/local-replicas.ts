@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Clock, UnixMs } from '@mycelium/interface'
+import { Serial } from '@mycelium/interface/serial'
 import { unlessAborted, within } from '@mycelium/interface/system'
 import { HEADER_FILE, IMAGE_FILE, inspectReplica, SET_ASIDE } from '../../replica/replica-folder.ts'
 import { isCopyName } from '../../data-path.ts'
@@ -59,7 +60,7 @@ interface LocalReplicasDeps {
  */
 export class LocalReplicas {
   readonly #deps: LocalReplicasDeps
-  #queue: Promise<unknown> = Promise.resolve()
+  readonly #queue = new Serial()
   #readingSince: number | undefined
   #scanAt = -Infinity
   #scanned = new Map<string, Scanned>()
@@ -138,11 +139,10 @@ export class LocalReplicas {
     const { clock, stopped } = this.#deps
     stopped.throwIfAborted()
     if (this.isHung) throw new Error('the disk for volumes does not answer')
-    const reading = this.#queue.then(async () => {
+    const reading = this.#queue.run(async () => {
       this.#readingSince = clock.now()
       return await work().finally(() => (this.#readingSince = undefined))
     })
-    this.#queue = reading.catch(() => {}) // The caller gets the error.
     return await within(HUNG_MS, stopped, (until) => unlessAborted(reading, until))
   }
 }

@@ -15,7 +15,7 @@ import { createSystemRandom, createUptimeClock } from '@mycelium/interface/syste
 import { createLeaseClient, createLeaseServer } from '@mycelium/lease'
 import { startDnsmasq } from '@mycelium/test-support/dnsmasq'
 import { leaseNameOf, statusCodec } from '../../../../src/component/lan/gateway-state.ts'
-import { MdnsSockets } from '../../../../src/component/lan/mdns-sockets.ts'
+import { ResponderSockets } from '../../../../src/component/lan/responder-sockets.ts'
 import { SlotAddresses } from '../../../../src/component/lan/slot-addresses.ts'
 import { VirtualIpLease } from '../../../../src/component/lan/virtual-ip-lease.ts'
 
@@ -87,7 +87,7 @@ async function gateway(number: number): Promise<VirtualIpLease> {
     {
       ...{ clock, leases, random: createSystemRandom(), logger: { log: () => {} } },
       ...{ network: 'test', ttlMs: () => 60_000, virtualIps: withVirtualIps(segment, { clock }) },
-      ...{ self, machines, reaches: () => true, mdns: new MdnsSockets({ log: () => {} }) },
+      ...{ self, machines, reaches: () => true, mdns: new ResponderSockets({ log: () => {} }) },
       assigned: (address) => void assigned.push(address),
     },
     { slot, link, whyPorts: undefined, isOwn: false },

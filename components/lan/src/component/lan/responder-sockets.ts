@@ -17,7 +17,7 @@ export type Peer = Pick<RemoteInfo, 'address' | 'port'>
 type Listener = (query: Query, from: Peer) => void
 
 /** A socket that coexists with other responders on this machine. */
-export class MdnsSocket {
+export class ResponderSocket {
   readonly #socket = createSocket({ type: 'udp4', reuseAddr: true })
   readonly #listeners = new Set<Listener>()
   isReady = false
@@ -70,19 +70,22 @@ export class MdnsSocket {
   }
 }
 
-export class MdnsSockets {
+export class ResponderSockets {
   readonly #logger: Logger
-  readonly #sockets = new Map<string, MdnsSocket>()
+  readonly #sockets = new Map<string, ResponderSocket>()
 
   constructor(logger: Logger) {
     this.#logger = logger
   }
 
   /** Returns the socket at this machine's address on a link. One that has failed is tried anew. */
-  at(own: string): MdnsSocket {
+  at(own: string): ResponderSocket {
     for (const [address, { isClosed, problem }] of this.#sockets)
       if (isClosed || problem) this.#sockets.delete(address)
-    const socket = this.#sockets.getOrInsertComputed(own, () => new MdnsSocket(this.#logger, own))
+    const socket = this.#sockets.getOrInsertComputed(
+      own,
+      () => new ResponderSocket(this.#logger, own),
+    )
     return socket
   }
 }

@@ -1,7 +1,7 @@
 const PAGE_BYTES = 65_536
 
 /** Holds copies of bytes in pages, so its memory does not depend on the pieces that it gets. */
-export class ByteQueue {
+export class PageQueue {
   readonly #pages: { readonly bytes: Uint8Array; used: number }[] = []
 
   add(bytes: Uint8Array): void {

@@ -35,7 +35,7 @@ interface Listener {
   failed(error: Error): void
 }
 
-export class MdnsSocket {
+export class DiscoverySocket {
   readonly #socket = createSocket({ type: 'udp4', reuseAddr: true })
   readonly #mdns: multicastDns.MulticastDNS
   readonly #interfaces: readonly LanInterface[]
