@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { defineConfig, type Options } from 'tsup'
 import { VERSION_CHECK, withLateBuiltins } from './scripts/build/node-version.ts'
-import { embedThread, THREAD_ENTRY_PATH } from './scripts/build/program-thread.ts'
+import { embedThread, THREAD_ENTRY_PATH } from './test-support/embed-programs.ts'
 import { PACKAGE_NAMES, packagePath } from './test-support/package-paths.ts'
 
 /** The libraries. Each is bundled from its own sources, and imports of packages stay external. */

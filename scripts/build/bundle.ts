@@ -19,7 +19,7 @@ import {
 import { root } from '../../test-support/system.ts'
 import { collectBytecode } from './bytecode.ts'
 import { bundlePage } from './page.ts'
-import { embedThread, THREAD_ENTRY_PATH } from './program-thread.ts'
+import { embedThread, THREAD_ENTRY_PATH } from '../../test-support/embed-programs.ts'
 
 const sources = join(root, 'packages/node/src')
 const dist = join(root, 'packages/node/dist')

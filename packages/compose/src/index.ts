@@ -6,7 +6,7 @@
 export type { ServiceStatus } from './core/status/service-status.ts'
 export type { CopySource, DataPath } from './core/data/copy-plan.ts'
 export type { HttpsRequest } from './core/https/plan-site.ts'
-export type { CertificateKind } from './core/https/proxy-scripts.ts'
+export type { CertificateKind } from './core/https/proxy-layout.ts'
 export type { HttpsChoice, HttpsRoute, HttpsSetting, HttpsSite } from './core/model/site.ts'
 export type { ProxyCertificates } from './engine/apply/proxy.ts'
 export type { Restarts } from './core/status/restarts.ts'

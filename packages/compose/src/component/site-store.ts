@@ -3,7 +3,7 @@ import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/component/reco
 import type { AbortOptions, Clock } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import * as z from 'zod'
-import { CERTIFICATE_KINDS } from '../core/https/proxy-scripts.ts'
+import { CERTIFICATE_KINDS } from '../core/https/proxy-layout.ts'
 import { HTTPS_PREFIX } from './schemas/https.ts'
 
 /** The key of the network's domain. Only the component `https` writes it. */

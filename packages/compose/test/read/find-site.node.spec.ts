@@ -1,7 +1,7 @@
 /** Reads the HTTPS routes of projects with the real Compose. */
 import { expect, it } from 'vitest'
 import { httpsLines } from '../../src/component/cli/deploy/https.ts'
-import { withProxy } from '../../src/core/https/proxy-service.ts'
+import { withProxy } from '../../src/engine/apply/proxy-service.ts'
 import { reachWarnings } from '../../src/core/read/reach.ts'
 import type { HttpsSetting, HttpsRequest } from '../../src/index.ts'
 import { read } from './folder-kit.ts'

@@ -1,7 +1,7 @@
 /** Writes the configuration of HAProxy 3.0 for a project's routes. */
 import { type ComposeModel, replicasOf } from '../model/project-source.ts'
 import { backendOf } from './proxy-backends.ts'
-import { ADMIN_PORT, CERTIFICATE_KINDS, PINS, servedFile } from './proxy-scripts.ts'
+import { ADMIN_PORT, CERTIFICATE_KINDS, PINS, servedFile } from './proxy-layout.ts'
 import type { HttpsRoute } from '../model/site.ts'
 
 const CONNECTIONS_MAX = 8_192

@@ -9,7 +9,7 @@ import {
 } from '../../core/apply/file-merge.ts'
 import { guestModel, wantedImages } from '../../core/apply/guest-model.ts'
 import { PROXY_IMAGE } from '../../core/https/proxy-backends.ts'
-import { withProxy } from '../../core/https/proxy-service.ts'
+import { withProxy } from './proxy-service.ts'
 import type { OpenContent, ProjectFile, ProjectSource } from '../../core/model/project-source.ts'
 import { mergeRegistries, registryChanges } from '../../core/apply/registry-settings.ts'
 import { serviceChanges } from '../../core/status/service-status.ts'

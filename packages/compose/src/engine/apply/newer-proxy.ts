@@ -2,7 +2,7 @@
 import { guestModel } from '../../core/apply/guest-model.ts'
 import { composeScript } from '../../core/apply/guest-scripts.ts'
 import { PROXY_SERVICE } from '../../core/https/proxy-backends.ts'
-import { withProxy } from '../../core/https/proxy-service.ts'
+import { withProxy } from './proxy-service.ts'
 import type { ProjectSource } from '../../core/model/project-source.ts'
 import { runningVersion, type Versions } from '../../core/apply/versions.ts'
 import { digest } from '../api/digest.ts'

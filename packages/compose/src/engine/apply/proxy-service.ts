@@ -1,13 +1,19 @@
 /** Adds the service that ends TLS to a project's model. See ADR 94. */
 import { SPLICED_PORTS } from '@mycelium/interface'
-import { composeNameOf } from '../apply/compose-name.ts'
-import { OWN_FOLDER } from '../apply/guest-scripts.ts'
-import type { ComposeModel, ComposePort, ProjectSource } from '../model/project-source.ts'
-import { HTTP_PORT } from '../model/web-ports.ts'
-import { backendOf, GUEST_HOST, PROXY_IMAGE, PROXY_SERVICE, publisherOf } from './proxy-backends.ts'
-import { proxyConfig } from './proxy-config.ts'
-import { CONFIG_VARIABLE, KEPT_FOLDER, START_SCRIPT } from './proxy-scripts.ts'
-import { HTTPS_PORT, type HttpsRoute } from '../model/site.ts'
+import { composeNameOf } from '../../core/apply/compose-name.ts'
+import { OWN_FOLDER } from '../../core/apply/guest-scripts.ts'
+import type { ComposeModel, ComposePort, ProjectSource } from '../../core/model/project-source.ts'
+import { HTTP_PORT } from '../../core/model/web-ports.ts'
+import {
+  backendOf,
+  GUEST_HOST,
+  PROXY_IMAGE,
+  PROXY_SERVICE,
+  publisherOf,
+} from '../../core/https/proxy-backends.ts'
+import { proxyConfig } from '../../core/https/proxy-config.ts'
+import { CONFIG_VARIABLE, KEPT_FOLDER, START_SCRIPT } from '../../core/https/proxy-layout.ts'
+import { HTTPS_PORT, type HttpsRoute } from '../../core/model/site.ts'
 
 /** The guest's port for the spliced connections to each port of the shared address. */
 const SPLICED = [
