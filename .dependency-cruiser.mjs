@@ -130,7 +130,7 @@ export default {
         pathNot: [
           `${TOP}/$1/`,
           `${TOP}/[^/]+/src/(?:index|cli|core|disposal|events|testing)[.]ts$`,
-          '^packages/interface/src/(?:arguments|bytes|cpu-group|errors|ipv4|mirror|net|serial|streams|system|tar)[.]ts$',
+          '^packages/interface/src/(?:arguments|bytes|cpu-group|embed|errors|ipv4|mirror|net|serial|streams|system|tar)[.]ts$',
           '^packages/identity/src/x509[.]ts$',
           '^packages/storage/src/engine[.]ts$',
           '^components/setup/src/firewall[.]ts$',

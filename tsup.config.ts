@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { defineConfig, type Options } from 'tsup'
 import { VERSION_CHECK, withLateBuiltins } from './scripts/build/node-version.ts'
-import { embedThread, THREAD_ENTRY_PATH } from './test-support/embed-programs.ts'
+import { embedPrograms } from './test-support/embed-programs.ts'
 import { PACKAGE_NAMES, packagePath } from './test-support/package-paths.ts'
 
 /** The libraries. Each is bundled from its own sources, and imports of packages stay external. */
@@ -30,14 +30,15 @@ const require = process.getBuiltinModule('module').createRequire(import.meta.url
   },
 }
 
-const WITH_PROGRAM_THREAD: Options = {
+const WITH_PROGRAMS: Options = {
   esbuildPlugins: [
     {
-      name: 'with-program-thread',
+      name: 'with-programs',
       setup: (build) =>
-        build.onLoad({ filter: THREAD_ENTRY_PATH }, async ({ path }) => ({
-          contents: await embedThread(path),
-        })),
+        build.onLoad({ filter: /\.ts$/ }, async ({ path }) => {
+          const contents = await embedPrograms(readFileSync(path, 'utf8'), path)
+          return contents === undefined ? undefined : { contents, loader: 'ts' }
+        }),
     },
   ],
 }
@@ -57,6 +58,6 @@ export default defineConfig(
     ...(name !== 'traces' && { banner: { js: VERSION_CHECK } }),
     plugins: [{ name: 'late-builtins', renderChunk: (code) => ({ code: withLateBuiltins(code) }) }],
     ...(name === 'ssh' && WITH_SSH2),
-    ...(name === 'processes' && WITH_PROGRAM_THREAD),
+    ...WITH_PROGRAMS,
   })),
 )

@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url'
 import { build } from 'rolldown'
+import { withPrograms } from '../../test-support/embed-programs.ts'
 
 const SOURCES = {
   moody: new URL('programs/moody-component.ts', import.meta.url),
@@ -11,6 +12,7 @@ export async function bundleComponent(name: keyof typeof SOURCES, file: string):
   await build({
     input: fileURLToPath(SOURCES[name]),
     platform: 'node',
+    plugins: [withPrograms],
     resolve: { conditionNames: ['@mycelium/source', 'node', 'default'] },
     checks: { pluginTimings: false },
     output: { file, codeSplitting: false, minify: true },

@@ -13,6 +13,7 @@ import {
   prepareGuestImage,
 } from '../../packages/images/src/index.ts'
 import { makeCountingSystem } from '../../test-support/counting-system.ts'
+import { withPrograms } from '../../test-support/embed-programs.ts'
 import { root, runTool } from '../../test-support/system.ts'
 import { writeAvxGuest } from '../apps/avx/avx-guest.ts'
 import type { Plan } from './systems.ts'
@@ -79,6 +80,7 @@ export async function bundleTest(entry: string, files: string): Promise<void> {
   await build({
     input: join(import.meta.dirname, entry),
     platform: 'node',
+    plugins: [withPrograms],
     resolve: { conditionNames: ['@mycelium/source', 'node', 'default'] },
     logLevel: 'silent',
     output: { dir, entryFileNames: 'kvm-test.js', chunkFileNames: 'kvm-[hash].js' },

@@ -16,10 +16,10 @@ import {
   URL_NAME,
   writePack,
 } from '../../packages/node/src/packed/format.ts'
+import { withPrograms } from '../../test-support/embed-programs.ts'
 import { root } from '../../test-support/system.ts'
 import { collectBytecode } from './bytecode.ts'
 import { bundlePage } from './page.ts'
-import { embedThread, THREAD_ENTRY_PATH } from '../../test-support/embed-programs.ts'
 
 const sources = join(root, 'packages/node/src')
 const dist = join(root, 'packages/node/dist')
@@ -57,11 +57,6 @@ const withoutSshAddons: Plugin = {
   name: 'without-ssh-addons',
   resolveId: { filter: { id: /^cpu-features$|\/sshcrypto\.node$/ }, handler: () => '\0no-addon' },
   load: { filter: { id: /no-addon$/ }, handler: () => 'module.exports = undefined' },
-}
-
-const withProgramThread: Plugin = {
-  name: 'with-program-thread',
-  load: { filter: { id: THREAD_ENTRY_PATH }, handler: embedThread },
 }
 
 /** How Rolldown exports a name to other parts, before minification. */
@@ -117,7 +112,7 @@ async function split(slices: readonly Slice[]): Promise<readonly OutputChunk[]> 
     ...common,
     input: join(sources, 'cli.ts'),
     preserveEntrySignatures: 'allow-extension',
-    plugins: [polyfillInPlace, withoutSshAddons, withProgramThread, withPlainExports],
+    plugins: [polyfillInPlace, withoutSshAddons, withPrograms, withPlainExports],
     external: ['bufferutil', 'utf-8-validate'],
     // The re-exports of our packages form cycles between chunks, which rule this optimization out.
     experimental: { chunkOptimization: { avoidRedundantChunkLoads: false } },

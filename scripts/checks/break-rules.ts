@@ -247,6 +247,18 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
       append("import { readdirSync } from 'node:fs'\nreaddirSync('.', { recursive: true })"),
       'It follows symlinks',
     ],
+    [
+      'shell script in a string',
+      shell('script'),
+      append("export const words = ['sh', '-c', 'cd /tmp && ls']"),
+      /broken-script.*no-program-string/,
+    ],
+    [
+      'JavaScript in a string',
+      shell('program'),
+      append(`export const PROGRAM = "require('node:fs').writeSync(1, 'a')"`),
+      /broken-program.*no-program-string/,
+    ],
     ['export *', shell('star'), append("export * from 'node:fs'"), 'Name what is exported'],
     [
       'clock in a core',

@@ -71,6 +71,35 @@ const connectPatiently: Rule = {
   },
 }
 
+/** Each matches a text that is a program, and no single command with its arguments. */
+const PROGRAM_TEXTS = [
+  /(?:;|\n) *do\s[^]*\sdone\b|(?:;|\n) *then\s[^]*\sfi\b|\besac\b|^set -\w*e|^#!.*\n.+\n./m,
+  /"\$[@\d?][^]*(?:[;\n]|&&|\|\|) *\S|(?:;|&&|\|\|) *(?:exec|exit)\b/,
+  /\b(?:require|getBuiltinModule)\(['"]|^data:\w+\/javascript/,
+]
+/** Matches the code before an argument that an interpreter runs. */
+const BEFORE_PROGRAM = /(?:'--eval',|'perl', \['-e',|new Worker\(|sh', '-e?c',)\s*$/
+const SEVERAL_COMMANDS = /[;\n|(]|&&/
+
+/** Reports strings that read like a program, or that have several commands for an interpreter. */
+const noProgramString: Rule = {
+  create: (context) => ({
+    'Literal[raw=/^["\']/], TemplateLiteral': (node) => {
+      const { start, value, quasis } = node as {
+        readonly start: number
+        readonly value?: string
+        readonly quasis?: readonly { readonly value: { readonly cooked: string | null } }[]
+      }
+      const text = value ?? quasis?.map((part) => part.value.cooked).join('x') ?? ''
+      const before = (): string => context.sourceCode.getText().slice(start - 40, start)
+      const isRun = SEVERAL_COMMANDS.test(text) && BEFORE_PROGRAM.test(before())
+      if (!isRun && !PROGRAM_TEXTS.some((pattern) => pattern.test(text))) return
+      const message = 'Put the program in a file, and load it with @mycelium/interface/embed.'
+      context.report({ message, node })
+    },
+  }),
+}
+
 const rules: Readonly<Record<string, Rule>> = {
   // The formatter wraps code, but leaves long comments and strings as they are.
   'max-len': forbidLines(
@@ -89,6 +118,7 @@ const rules: Readonly<Record<string, Rule>> = {
     'Pass the field `remedy` on, and do not search a message for it.',
   ),
   'connect-patiently': connectPatiently,
+  'no-program-string': noProgramString,
   'no-export-all': forbid('ExportAllDeclaration', 'Name what is exported.'),
   'no-recursive-readdir': forbid(
     'CallExpression[callee.name=/^readdir/] > ObjectExpression > [key.name="recursive"]',

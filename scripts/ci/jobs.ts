@@ -42,8 +42,13 @@ export function subjectJob(subject: Subject, form: FormName): Job {
   return { name, form, needs: [...subject.needs, ...needs], steps, subject, ...timing }
 }
 
+const NEEDS_OF_CHECKS: Readonly<Record<string, readonly Need[]>> = {
+  'check:format-native': ['format'],
+  'check:shell': ['shell'],
+}
+
 export function checkJob(step: Step): Job {
-  const needs: readonly Need[] = step.script === 'check:format-native' ? ['format'] : []
+  const needs = NEEDS_OF_CHECKS[step.script] ?? []
   const timing = { isExclusive: false, startByMs: Infinity }
   return { name: step.script, form: 'short', needs, steps: [step], ...timing }
 }

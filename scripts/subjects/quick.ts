@@ -10,6 +10,7 @@ export const STATIC_CHECKS: readonly Step[] = [
   exitCode('check:unused'),
   exitCode('check:format'),
   tap('check:format-native'),
+  tap('check:shell'),
   exitCode('check:core'),
   exitCode('check:changes'),
   tap('check:links'),

@@ -27,6 +27,7 @@ export type Need =
   | 'places'
   | 'pods'
   | 'registry'
+  | 'shell'
   | 'spin'
   | 'tpm'
   | 'vnc'

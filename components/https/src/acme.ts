@@ -7,9 +7,12 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { prepareAcmeScripts } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
-import { EXIT_MISSING, leftRecordsIn, reasonOf, RUN_SCRIPT } from './core/acme-run.ts'
+import { embed } from '@mycelium/interface/embed'
+import { EXIT_MISSING, leftRecordsIn, reasonOf } from './core/acme-run.ts'
 import { checkCredentials, type Credentials, variablesOf } from './core/credentials.ts'
 import { AcmeError } from './errors.ts'
+
+const RUN_SCRIPT = embed('./run-acme.sh', import.meta.url)
 
 /** The user and group of acme.sh under root. No QEMU or passt has it, so none reads its tokens. */
 const ACME_ID = 65_520

@@ -5,6 +5,7 @@ import { connect, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import type { Clock } from '@mycelium/interface'
+import { embed } from '@mycelium/interface/embed'
 import { pause, unlessAborted, withTimeout } from '@mycelium/interface/system'
 
 /** The name of WireGuard's interface in the namespace. */
@@ -16,26 +17,7 @@ const STDERR_CHARS_MAX = 1_024
 
 const SETPRIV = ['setpriv', '--no-new-privs', '--pdeathsig=KILL']
 const UNSHARE = ['unshare', '--net', '--ipc', '--pid', '--mount-proc', '--kill-child']
-const AS_NOBODY = 'setpriv --reuid=65534 --regid=65534 --clear-groups'
-/**
- * Its arguments are the command of `prepareWireGuardProgram`, whose files only root can read. The
- * `echo` fails if the daemon has died before the death signal was set.
- */
-const SET_UP = `
-mount -n -t tmpfs -o mode=0755,nosuid,nodev tmpfs /run
-cp "$0" /run/loader
-cp -R "$2" /run/lib
-cp "$3" /run/wireguard-go
-chmod -R a+rX /run
-install -d -o 65534 -m 0700 /run/wireguard
-if ! ${AS_NOBODY} test -w /dev/net/tun; then
-  mount -n -t tmpfs -o mode=0755 tmpfs /dev/net
-  mknod -m 0666 /dev/net/tun c 10 200
-fi
-echo 1 > /proc/sys/net/ipv4/ip_forward
-echo >&2
-exec ${AS_NOBODY} --pdeathsig=KILL --bounding-set=-all,+net_admin --inh-caps=-all,+net_admin \
-  --ambient-caps=+net_admin /run/loader "$1" /run/lib /run/wireguard-go ${INTERFACE} >&2`
+const SET_UP = embed('./run-wireguard.sh', import.meta.url)
 
 function environment(): NodeJS.ProcessEnv {
   return { PATH: `${process.env['PATH']}:/usr/sbin:/sbin`, WG_PROCESS_FOREGROUND: '1' }
@@ -54,7 +36,8 @@ export class WireGuardProcess implements AsyncDisposable {
   /** @param command - the command of `prepareWireGuardProgram` */
   constructor(clock: Clock, command: readonly string[]) {
     this.#clock = clock
-    const [program = '', ...args] = [...SETPRIV, ...UNSHARE, 'sh', '-ec', SET_UP, ...command]
+    const shell = ['sh', '-ec', SET_UP, ...command, INTERFACE]
+    const [program = '', ...args] = [...SETPRIV, ...UNSHARE, ...shell]
     this.#child = spawn(program, args, {
       cwd: '/',
       env: environment(),

@@ -4,30 +4,10 @@
  * renewal of leases.
  */
 import { Worker } from 'node:worker_threads'
+import { embed } from '@mycelium/interface/embed'
+import type { Reply, Request } from './socket-main.ts'
 
-/** The thread's program. It is text, so that a bundler needs no second entry point. */
-const SOURCE = `
-const { connect, createServer } = process.getBuiltinModule('node:net')
-const { parentPort } = process.getBuiltinModule('node:worker_threads')
-const servers = new Map()
-parentPort.on('message', ({ id, type, target }) => {
-  const reply = (error) => parentPort.postMessage({ id, error, fields: { ...error } })
-  if (type === 'listen') {
-    const server = createServer((socket) => socket.destroy()).on('error', reply)
-    server.listen(target, () => reply(void servers.set(id, server)))
-  } else if (type === 'connect') {
-    const socket = connect(target, () => reply(void socket.destroy())).on('error', reply)
-  } else {
-    servers.get(target).close(() => reply(void servers.delete(target)))
-  }
-})`
-
-interface Reply {
-  readonly id: number
-  readonly error: Error | undefined
-  /** The error's `code`, `errno` and `syscall`, which a structured clone drops. */
-  readonly fields: object
-}
+const PROGRAM = embed('./socket-main.ts', import.meta.url)
 
 /** The threads of this process. One costs about 10 MiB, so the locks on one device share it. */
 const threads = new Set<SocketThread>()
@@ -55,7 +35,7 @@ export class SocketThread implements Disposable {
   private constructor() {
     // The thread must not load the program's preloaded modules, or open its standard streams.
     const isolated = { execArgv: [], env: {}, stdout: true, stderr: true }
-    this.#worker = new Worker(SOURCE, { eval: true, ...isolated })
+    this.#worker = new Worker(PROGRAM, { eval: true, ...isolated })
     this.#worker.on('message', (reply: Reply) => this.#settle(reply))
     this.#worker.on('error', (error: Error) => {
       threads.delete(this)
@@ -68,25 +48,25 @@ export class SocketThread implements Disposable {
 
   /** Creates a listening socket, and returns the function that closes it. */
   async listen(path: string): Promise<() => Promise<void>> {
-    const id = await this.#call('listen', path)
-    return async () => void (await this.#call('close', id))
+    const id = await this.#call({ type: 'listen', path })
+    return async () => void (await this.#call({ type: 'close', server: id }))
   }
 
   /** Connects to a socket and disconnects again. Rejects with the system's error. */
   async connect(path: string): Promise<void> {
-    await this.#call('connect', path)
+    await this.#call({ type: 'connect', path })
   }
 
   [Symbol.dispose](): void {
     this.#users--
   }
 
-  async #call(type: 'listen' | 'connect' | 'close', target: string | number): Promise<number> {
+  async #call(request: Request): Promise<number> {
     if (this.#failure !== undefined) throw this.#failure
     const [id, call] = [this.#nextId++, Promise.withResolvers<number>()]
     this.#pending.set(id, call)
     this.#worker.ref()
-    this.#worker.postMessage({ id, type, target })
+    this.#worker.postMessage([id, request])
     return await call.promise
   }
 

@@ -2,18 +2,14 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
+import { embed } from '@mycelium/interface/embed'
 import { PASST_GID } from './constants.ts'
 import { runAsArguments } from './core/passt-user.ts'
 
 /** It is missing where the kernel has no user namespaces, without which passt does not run. */
 const GID_MAP = '/proc/self/gid_map'
 
-/** Connects, and hands the socket over. It is paused, so that it reads nothing of the server. */
-const CONNECTOR = `
-const socket = require('node:net').connect(Number(process.argv[2]), process.argv[1]).pause()
-socket.on('connect', () => process.send('connected', socket))
-socket.on('error', ({ message }) => process.send(message))
-process.on('disconnect', () => process.exit())`
+const CONNECTOR = embed('./guest-connection-main.ts', import.meta.url)
 
 /** Returns the arguments that put passt into its group, or none if this process cannot do that. */
 export function passtUserArguments(): readonly string[] {

@@ -1,6 +1,10 @@
 import { Worker } from 'node:worker_threads'
+import { embed } from '@mycelium/interface/embed'
+import { guestNice } from '@mycelium/interface/system'
 import { TaskCrashedError } from './errors.ts'
-import { THREAD_SOURCE, type ThreadJob, type ThreadReply } from './thread-main.ts'
+import type { ThreadJob, ThreadReply } from './thread-main.ts'
+
+const PROGRAM = embed('./thread-main.ts', import.meta.url)
 
 /**
  * The heap limits of a thread, in MiB. The heap holds only small objects and the engine's data
@@ -19,8 +23,9 @@ export class TaskThread {
   #isAlive = true
 
   constructor() {
-    this.#worker = new Worker(THREAD_SOURCE, {
+    this.#worker = new Worker(PROGRAM, {
       eval: true,
+      workerData: guestNice(),
       name: 'mycelium-task',
       env: {},
       argv: [],

@@ -1,5 +1,6 @@
-import type { MessagePort } from 'node:worker_threads'
-import { guestNice } from '@mycelium/interface/system'
+/** The program of a `TaskThread`. Its `workerData` is the nice value of guests. */
+import { getPriority, setPriority } from 'node:os'
+import { parentPort, workerData } from 'node:worker_threads'
 
 /** A compiled module: opaque, shared between threads by the engine. */
 export type EngineModule = object & { readonly __engineModule: true }
@@ -36,76 +37,64 @@ interface Engine {
   readonly Instance: new (module: EngineModule) => { readonly exports: Exports }
 }
 
-/**
- * The thread's main function. It is passed as source text ({@link THREAD_SOURCE}) so that it needs
- * no separate file in a bundle. It must therefore not refer to anything outside itself.
- */
-function threadMain(port: MessagePort): void {
-  const { WebAssembly: engine } = globalThis as unknown as { readonly WebAssembly: Engine }
+const { WebAssembly: engine } = globalThis as unknown as { readonly WebAssembly: Engine }
 
-  const why = (error: unknown): string => (error instanceof Error ? error.message : String(error))
+const why = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
-  /** Each run gets a fresh instance, so no state survives from the previous run. */
-  const instantiate = (module: EngineModule): Exports | ThreadReply => {
-    try {
-      return new engine.Instance(module).exports
-    } catch (error) {
-      // A trap in the start function, or data outside the memory, is the module's fault.
-      return { kind: error instanceof RangeError ? 'exhausted' : 'trap', why: why(error) }
-    }
+/** Each run gets a fresh instance, so no state survives from the previous run. */
+function instantiate(module: EngineModule): Exports | ThreadReply {
+  try {
+    return new engine.Instance(module).exports
+  } catch (error) {
+    // A trap in the start function, or data outside the memory, is the module's fault.
+    return { kind: error instanceof RangeError ? 'exhausted' : 'trap', why: why(error) }
   }
-
-  const call = (exports: Exports, { input, outputBytesMax }: ThreadJob): ThreadReply => {
-    let asked = `alloc(${input.length})`
-    try {
-      const pointer = exports.alloc(input.length) >>> 0
-      asked = 'run'
-      const inputBytesMax = exports.memory.buffer.byteLength - pointer
-      if (input.length > inputBytesMax) {
-        if (inputBytesMax > 0) return { kind: 'no-room', inputBytesMax }
-        return { kind: 'trap', why: 'it wants its input outside of its memory' }
-      }
-      new Uint8Array(exports.memory.buffer, pointer, input.length).set(input)
-      const result = BigInt.asUintN(64, exports.run(pointer, input.length))
-      const outputBytes = Number(result & 0xffff_ffffn)
-      if (outputBytes > outputBytesMax) return { kind: 'too-long', outputBytes }
-      const outputAt = Number(result >> 32n)
-      if (outputAt + outputBytes > exports.memory.buffer.byteLength) {
-        return { kind: 'trap', why: 'its output lies outside of its memory' }
-      }
-      const view = new Uint8Array(exports.memory.buffer, outputAt, outputBytes)
-      return { kind: 'output', output: view.slice() }
-    } catch (error) {
-      // Stack depth and memory for the output depend on the engine, so they are not traps.
-      const kind = error instanceof RangeError ? 'exhausted' : 'trap'
-      return { kind, why: `${why(error)} in ${asked}` }
-    }
-  }
-
-  port.on('message', (job: ThreadJob) => {
-    let compiled: EngineModule | undefined
-    if (job.module instanceof Uint8Array) {
-      try {
-        compiled = new engine.Module(job.module)
-      } catch (error) {
-        port.postMessage({ kind: 'refused', why: why(error) } satisfies ThreadReply)
-        return
-      }
-    }
-    const exports = instantiate(compiled ?? (job.module as EngineModule))
-    const reply = 'kind' in exports ? exports : call(exports, job)
-    if (reply.kind !== 'output') port.postMessage(reply)
-    else {
-      const whole = compiled === undefined ? reply : { ...reply, compiled }
-      port.postMessage(whole, [reply.output.buffer as ArrayBuffer])
-    }
-  })
 }
 
-const PORT = "require('node:worker_threads').parentPort"
-/** A task ranks with the guests. On Linux, a priority belongs to the calling thread. */
-const LOWER = `os => os.setPriority(Math.max(os.getPriority(), ${guestNice()}))`
+function call(exports: Exports, { input, outputBytesMax }: ThreadJob): ThreadReply {
+  let asked = `alloc(${input.length})`
+  try {
+    const pointer = exports.alloc(input.length) >>> 0
+    asked = 'run'
+    const inputBytesMax = exports.memory.buffer.byteLength - pointer
+    if (input.length > inputBytesMax) {
+      if (inputBytesMax > 0) return { kind: 'no-room', inputBytesMax }
+      return { kind: 'trap', why: 'it wants its input outside of its memory' }
+    }
+    new Uint8Array(exports.memory.buffer, pointer, input.length).set(input)
+    const result = BigInt.asUintN(64, exports.run(pointer, input.length))
+    const outputBytes = Number(result & 0xffff_ffffn)
+    if (outputBytes > outputBytesMax) return { kind: 'too-long', outputBytes }
+    const outputAt = Number(result >> 32n)
+    if (outputAt + outputBytes > exports.memory.buffer.byteLength) {
+      return { kind: 'trap', why: 'its output lies outside of its memory' }
+    }
+    const view = new Uint8Array(exports.memory.buffer, outputAt, outputBytes)
+    return { kind: 'output', output: view.slice() }
+  } catch (error) {
+    // Stack depth and memory for the output depend on the engine, so they are not traps.
+    const kind = error instanceof RangeError ? 'exhausted' : 'trap'
+    return { kind, why: `${why(error)} in ${asked}` }
+  }
+}
 
-/** The thread's program, as CommonJS source. */
-export const THREAD_SOURCE: string = `(${LOWER})(require('node:os'));
-(${threadMain.toString()})(${PORT})`
+// A task ranks with the guests. On Linux, a priority belongs to the calling thread.
+setPriority(Math.max(getPriority(), workerData as number))
+parentPort?.on('message', (job: ThreadJob) => {
+  let compiled: EngineModule | undefined
+  if (job.module instanceof Uint8Array) {
+    try {
+      compiled = new engine.Module(job.module)
+    } catch (error) {
+      parentPort?.postMessage({ kind: 'refused', why: why(error) } satisfies ThreadReply)
+      return
+    }
+  }
+  const exports = instantiate(compiled ?? (job.module as EngineModule))
+  const reply = 'kind' in exports ? exports : call(exports, job)
+  if (reply.kind !== 'output') parentPort?.postMessage(reply)
+  else {
+    const whole = compiled === undefined ? reply : { ...reply, compiled }
+    parentPort?.postMessage(whole, [reply.output.buffer as ArrayBuffer])
+  }
+})

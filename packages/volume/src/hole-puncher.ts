@@ -1,15 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
+import { embed } from '@mycelium/interface/embed'
 
-/**
- * A shell loop that punches a hole for each line "position length" and prints yes or no. It is
- * long-lived because Node copies its page tables to start a program: with 600 MB of memory, that
- * pauses its threads for as long as writing 100 MB of zeroes takes.
- */
-const SCRIPT = `while read -r position length; do
-  fallocate --punch-hole --offset "$position" --length "$length" /proc/self/fd/3 2>/dev/null &&
-    echo yes || echo no
-done`
+const SCRIPT = embed('./punch-holes.sh', import.meta.url)
 
 /**
  * Punches holes in a file. Node has no fallocate(2), so this uses util-linux's `fallocate`. The

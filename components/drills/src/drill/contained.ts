@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { addAbortListener } from 'node:events'
 import { NotReadyError } from '@mycelium/component'
 import { probeQemu } from '@mycelium/endophyte'
+import { embed } from '@mycelium/interface/embed'
 import { makeImage } from '@mycelium/vms'
 import { Child, ownProgram } from '../demo/child.ts'
 import { createDemoFolder, sweepDemoFolders } from '../demo/folder.ts'
@@ -79,14 +80,8 @@ export type ContainedEvent<Drill extends Name = Name> =
 const CONTAINER = ['unshare', '--pid', '--fork', '--kill-child', '--mount-proc']
 /** The variant that needs no root. */
 const CONTAINER_OF_USER = [...CONTAINER, '--user', '--map-root-user', '--net']
-/** The init process of the namespace, which reaps orphans. */
-const INIT = ['sh', '-c', '"$@"; exit "$?"', 'sh']
-
-/** A script that checks for what VM networking needs, which not every user has. */
-const TRIAL = `
-  command -v ip >/dev/null || { echo 'ip is missing: sudo apt-get install iproute2' >&2; exit 1; }
-  test -r /dev/net/tun && test -w /dev/net/tun && unshare -n ip link
-`
+const INIT = ['sh', '-c', embed('./init.sh', import.meta.url), 'sh']
+const TRIAL = embed('./check-network.sh', import.meta.url)
 
 function container(): readonly string[] {
   return process.geteuid?.() === 0 ? CONTAINER : CONTAINER_OF_USER

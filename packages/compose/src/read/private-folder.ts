@@ -2,12 +2,10 @@ import { spawn } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { embed } from '@mycelium/interface/embed'
 import type { ReadProjectInit } from './read-init.ts'
 
-/**
- * A shell command that waits for end of input, which comes when this process dies, then cleans up.
- */
-const CLEANER = 'read -r _; command -p rm -rf -- "$1"'
+const CLEANER = embed('./remove-at-end.sh', import.meta.url)
 
 export interface PrivateFolder {
   readonly path: string

@@ -12,6 +12,7 @@ import { createInterface } from 'node:readline'
 import type { Duplex } from 'node:stream'
 import { promisify } from 'node:util'
 import { prepareComposeTree } from '@mycelium/images'
+import { embed } from '@mycelium/interface/embed'
 import { EngineApi, EngineConnections } from '../engine/api/engine-api.ts'
 
 export interface NativeEngine {
@@ -27,75 +28,9 @@ export interface NativeEngine {
   stop(): Promise<void>
 }
 
-/**
- * The outer script creates the in-memory files and the cgroups, and removes both. Under cgroup v1
- * the groups are below the caller's, whose limits still apply; v2 gives no controllers to a group
- * there.
- */
-const OUTER = `set -eu
-folder=$1 tree=$2 enter=$3 inner=$4 groups=
-trap 'for group in $groups; do find "$group" -depth -type d -delete || :; done
-  cd /; umount -l "$folder/memory" || :; rm -r "$folder"' EXIT
-cd "$folder"; mkdir memory kit; mount -t tmpfs tmpfs memory; cd memory
-mkdir upper work root docker srv
-mount -t overlay overlay -o "lowerdir=$tree,upperdir=upper,workdir=work" root
-if [ -e /sys/fs/cgroup/cgroup.controllers ]; then groups=/sys/fs/cgroup/\${folder##*/}
-else
-  while IFS=: read -r _ name own; do
-    [ -z "$name" ] || groups="$groups /sys/fs/cgroup/\${name#name=}\${own%/}/\${folder##*/}"
-  done < /proc/self/cgroup
-fi
-while unshare --mount --pid --net --uts --ipc --fork sh -c "$enter" sh "$inner" $groups; do :; done`
-
-/** Enters the cgroups, and makes them the roots of the engine's cgroup namespace. */
-const ENTER = `set -eu
-inner=$1; shift
-for group; do
-  [ ! -d "$group" ] || find "$group" -depth -type d -delete
-  mkdir "$group"
-  for file in cpuset.cpus cpuset.mems; do
-    [ ! -e "$group/../$file" ] || cat "$group/../$file" > "$group/$file"
-  done
-  echo 0 > "$group/cgroup.procs"
-done
-exec unshare --cgroup sh -c "$inner"`
-
-/**
- * Runs one boot. A line of input causes a reboot, and the end of input a shutdown. The engine has
- * its own device files, because crun makes the user of each container the owner of `/dev/null`.
- */
-const INNER = `set -eu
-read -r pid _ < /proc/self/stat
-cd root; mkdir -p proc sys dev kit old var/lib/docker
-mount --bind ../docker var/lib/docker; mount --bind ../srv srv; mount --bind ../../kit kit
-mount -t proc proc proc; mount -o bind,ro proc/sys/kernel proc/sys/kernel
-mount -t sysfs -o ro sysfs sys; mount -t tmpfs tmpfs run; mount -t tmpfs -o mode=755 tmpfs dev
-mknod -m 666 dev/null c 1 3; mknod -m 666 dev/zero c 1 5; mknod -m 666 dev/urandom c 1 9
-at=sys/fs/cgroup
-if [ -e /$at/cgroup.controllers ]; then
-  mount -t cgroup2 cgroup2 $at; mkdir $at/init
-  echo 0 > $at/init/cgroup.procs
-  for name in $(cat $at/cgroup.controllers); do echo +$name > $at/cgroup.subtree_control; done
-else
-  mount -t tmpfs tmpfs $at
-  for name in $(cut -d : -f 2 /proc/self/cgroup); do
-    mkdir $at/\${name#name=}; mount -t cgroup -o $name cgroup $at/\${name#name=}
-  done
-fi
-pivot_root . old; cd /; hash -r; busybox umount -l /old; busybox mount --make-rshared /
-busybox ip link set lo up
-echo 'nameserver 127.0.0.1' > /etc/resolv.conf
-rm -f /kit/docker.sock
-cp /etc/docker/daemon.json /run
-dockerd --config-file /run/daemon.json --pidfile /run/dockerd.pid \\
-  -H unix:///run/docker.sock -H unix:///kit/docker.sock > /run/log 2>&1 &
-until grep -qs 'API listen' /run/log; do
-  kill -0 $! || { tail /run/log >&2; exit 1; }
-  sleep 0.1
-done
-echo "$pid"
-exec 3<&0; read -r _ <&3 &
-wait $! # which takes in orphans`
+const OUTER = embed('./engine-outer.sh', import.meta.url)
+const ENTER = embed('./engine-enter.sh', import.meta.url)
+const INNER = embed('./engine-inner.sh', import.meta.url)
 
 const ENV = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/root' }
 

@@ -1,6 +1,7 @@
 /** The root file system of the sample image with the distribution's PostgreSQL. */
 import { cp, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { embed } from '@mycelium/interface/embed'
 import { withLibraries } from '../core/debian.ts'
 import type { AptQueries } from '../guest/apt.ts'
 import type { BuildContext } from '../guest/build-context.ts'
@@ -10,19 +11,7 @@ import { folderEntry, linkEntry, type RootEntry, writeEntries } from './root-fol
 const HOME = '/var/lib/postgresql'
 const PROGRAMS = ['postgres', 'initdb', 'psql']
 
-/** It creates the database at the first start. Local clients need no password. */
-const ENTRYPOINT = `#!/bin/sh
-set -e
-if [ "$1" = postgres ] && [ ! -s "$PGDATA/PG_VERSION" ]; then
-  echo "$POSTGRES_PASSWORD" > /tmp/password
-  initdb --username=postgres --pwfile=/tmp/password --locale=C --encoding=UTF8 \\
-    --auth-local=trust --auth-host=scram-sha-256
-  rm /tmp/password
-  echo 'host all all all scram-sha-256' >> "$PGDATA/pg_hba.conf"
-  printf '%s\\n' "listen_addresses = '*'" 'jit = off' >> "$PGDATA/postgresql.conf"
-fi
-exec "$@"
-`
+const ENTRYPOINT = `#!/bin/sh\n${embed('./postgres-entrypoint.sh', import.meta.url)}\n`
 
 export const POSTGRES_CONFIG: object = {
   Env: ['PATH=/usr/sbin:/usr/bin', `PGDATA=${HOME}/data`, 'PGUSER=postgres'],

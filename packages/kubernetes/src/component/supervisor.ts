@@ -8,6 +8,7 @@ import { once } from 'node:events'
 import { readFile, rm } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { createDeadlineRegion, spawnGuarded } from '@mycelium/endophyte'
+import { embed } from '@mycelium/interface/embed'
 import { pause } from '@mycelium/interface/system'
 import type { Program } from '../core/setup.ts'
 import { ProgramLog } from './program-log.ts'
@@ -15,8 +16,7 @@ import { type Order, type ProgramState, talk, supervisorPaths } from './supervis
 
 /** Mounts stay shared with the daemon, which mounts volumes and enters pod network namespaces. */
 const NAMESPACE = ['--pid', '--fork', '--kill-child', '--mount-proc', '--propagation', 'unchanged']
-/** The init process prints a line when it is ready, and then reaps orphans. */
-const INIT = ['sh', '-c', 'echo; sleep infinity; exit']
+const INIT = ['sh', '-c', embed('./init.sh', import.meta.url)]
 
 const RESTART_MS_MIN = 500
 const RESTART_MS_MAX = 10_000

@@ -1,6 +1,8 @@
 import { Worker, type WorkerOptions } from 'node:worker_threads'
+import { embed } from '@mycelium/interface/embed'
 import { STACK_BYTES } from './prepared-format.ts'
-import { THREAD_ENTRY } from './thread-entry.ts'
+
+const PROGRAM = embed('./thread-main.ts', import.meta.url)
 
 /** The heap holds inodes, names and tables. The memory and the files' contents are outside it. */
 const RESOURCE_LIMITS = {
@@ -13,12 +15,12 @@ const RESOURCE_LIMITS = {
 export function startThread(
   options: Pick<WorkerOptions, 'name' | 'workerData' | 'transferList'>,
 ): Worker {
-  const isBundled = typeof THREAD_ENTRY === 'string'
-  return new Worker(THREAD_ENTRY, {
+  const { NODE_V8_COVERAGE } = process.env
+  return new Worker(PROGRAM, {
     ...options,
-    eval: isBundled,
-    execArgv: isBundled ? [] : ['--conditions=@mycelium/source'],
-    ...(isBundled && { env: {} }), // The sources keep it, for Node's compile cache.
+    eval: true,
+    execArgv: [],
+    env: NODE_V8_COVERAGE ? { NODE_V8_COVERAGE } : {}, // Node passes it to child processes too.
     // Nothing writes to these, and piping them would add listeners to the daemon's own streams.
     stdout: true,
     stderr: true,

@@ -5,6 +5,7 @@ import { chmod, mkdir, open, readdir, rm, truncate, writeFile } from 'node:fs/pr
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { NotReadyError } from '@mycelium/component'
+import { embed } from '@mycelium/interface/embed'
 
 const DISK_BYTES = 256 * 2 ** 20
 const FILLER = 'filler'
@@ -92,15 +93,7 @@ export class LoopDisk {
   }
 }
 
-/** A script that waits for the end of its input, then thaws the disks in `$1` still in use. */
-const THAW = `
-  cat
-  for image in "$1"/*.img; do
-    for device in $(losetup --associated "$image" --noheadings --output NAME); do
-      mount "$device" "\${image%.img}" && fsfreeze --unfreeze "\${image%.img}"
-    done
-  done
-`
+const THAW = embed('./thaw-disks.sh', import.meta.url)
 
 /**
  * Thaws the disks in a directory when the result is disposed, or when this process dies. A process

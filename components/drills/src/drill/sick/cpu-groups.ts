@@ -4,24 +4,14 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { accessSync, constants, existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { embed } from '@mycelium/interface/embed'
 
 const MOUNT = '/sys/fs/cgroup'
 /** A file that each group of the controller has in version 1. */
 const FIRST_VERSION_FILES = { cpu: 'cpu.shares', memory: 'memory.limit_in_bytes' } as const
 
-/**
- * A script that waits for the end of its input, and then removes the groups in its arguments with
- * their subgroups. Their processes get a minute to end.
- */
-const REMOVE = `
-  cat
-  for group; do
-    for try in $(seq 300); do
-      [ -d "$group" ] && ! find "$group" -depth -type d -exec rmdir {} + || break
-      sleep 0.2
-    done
-  done
-`
+const IN_GROUP = embed('./in-group.sh', import.meta.url)
+const REMOVE = embed('./remove-groups.sh', import.meta.url)
 
 const textOf = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '')
 
@@ -42,7 +32,7 @@ export function findParentGroup(controller: keyof typeof FIRST_VERSION_FILES): s
 
 /** Returns a wrapper command that runs a program in the group with this directory. */
 export function prefixOfGroup(folder: string): readonly string[] {
-  return ['sh', '-c', 'echo $$ > "$0" && exec "$@"', join(folder, 'cgroup.procs')]
+  return ['sh', '-c', IN_GROUP, join(folder, 'cgroup.procs')]
 }
 
 export interface CpuGroups extends AsyncDisposable {

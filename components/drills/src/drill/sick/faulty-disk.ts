@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, truncate, writeFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { NotReadyError } from '@mycelium/component'
+import { embed } from '@mycelium/interface/embed'
 import { messageOf } from '@mycelium/interface/errors'
 import { Child, ownProgram } from '../../demo/child.ts'
 import type { ImageCommand, ImageEvent } from '../../internal/image-server.ts'
@@ -14,8 +15,7 @@ const DISK_BYTES = 256 * 2 ** 30
 const MKFS = ['-q', '-m', '0', '-T', 'largefile', '-E', 'assume_storage_prezeroed=1']
 /** The mount options, chosen so that a journal commit flushes the device once instead of twice. */
 const MOUNT_OPTIONS = 'loop,errors=remount-ro,data=writeback,journal_async_commit'
-/** Drops the cached pages of the larger files in `$0`. A file may vanish meanwhile. */
-const EVICT = 'find "$0" -type f -size +64k -exec dd if={} iflag=nocache count=0 \\; 2>&-; true'
+const EVICT = embed('./evict-pages.sh', import.meta.url)
 
 async function run(program: string, ...args: readonly string[]): Promise<string> {
   return (await promisify(execFile)(program, args)).stdout.trim()

@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { embed } from '@mycelium/interface/embed'
 import { messageOf } from '@mycelium/interface/errors'
 import type { DrillNode } from '../drill-node.ts'
 import type { DrillLan, DrillLanDeps } from '../project/lan.ts'
@@ -12,10 +13,9 @@ import { prefixOfGroup } from './cpu-groups.ts'
 import { type DiskFault, isDiskFault, type SickFault } from './faults.ts'
 import { FaultyDisk } from './faulty-disk.ts'
 
-const BUSY_LOOPS = 40
 const LOSS_PERCENT = 5
-/** Runs a program that sees the content of the file `$0` as the kernel's boot id. */
-const WITH_BOOT_ID = 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"'
+const BUSY_LOOPS = embed('./busy-loops.sh', import.meta.url)
+const WITH_BOOT_ID = embed('./with-boot-id.sh', import.meta.url)
 
 export interface SickMachinesInit {
   /** The drill's directory. */
@@ -115,8 +115,7 @@ export class SickMachines {
 /** The loops have the daemon's priority, and take only their machine's share of CPU time. */
 async function startBusyLoops(group: string | undefined): Promise<Cure> {
   if (group === undefined) throw new TypeError('the machine has no CPU cgroup of its own')
-  const script = `for loop in $(seq ${BUSY_LOOPS}); do while :; do :; done & done; echo; wait`
-  const [program = '', ...args] = [...prefixOfGroup(group), 'sh', '-c', script]
+  const [program = '', ...args] = [...prefixOfGroup(group), 'sh', '-c', BUSY_LOOPS]
   const loops = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'], detached: true })
   const exited = once(loops, 'exit')
   await Promise.race([once(loops.stdout, 'data'), exited])

@@ -1,4 +1,5 @@
 /** What the owner does in each step of `drill week`, and where the power fails in it. */
+import { embed } from '@mycelium/interface/embed'
 import { messageOf } from '@mycelium/interface/errors'
 import type { AnnouncedLoss } from '../../core/row-ledger.ts'
 import type { CommandResult } from '../../node-client.ts'
@@ -77,9 +78,7 @@ async function fillDisk(step: Step): Promise<void> {
   const { observer, owner } = step.week
   const inDatabase = (...words: string[]): Promise<string> =>
     step.type(['exec', '-T', PROJECT, 'db', ...words])
-  // Each allocation takes what is left, down to the last block.
-  const script = 'for size in 64G 16M 1M 4K; do fallocate -l $size "$0.$size"; done; true'
-  await inDatabase('sh', '-c', script, FILLER)
+  await inDatabase('sh', '-c', embed('./fill-disk.sh', import.meta.url), FILLER)
   const hasBegun = (): boolean => observer.failures.has('PostgreSQL')
   // The disk stays full until the owner acts, although a row may still fit into an old page.
   await step.interrupt({ hasBegun, hasEnded: () => false, withinMs: 30_000 })

@@ -1,4 +1,6 @@
 /** Adds what git needs to the sandbox of a pasted project. See ADR 147. */
+import { embed } from '@mycelium/interface/embed'
+import { withVariables } from '../../core/apply/guest-scripts.ts'
 import { sandboxFor } from './text-sandbox.ts'
 
 /** A private tmpfs that has all that git writes. It also hides the sockets of the machine. */
@@ -27,10 +29,7 @@ export interface GitSandbox {
   readonly owner: number
 }
 
-const SET_UP = `
-mount -n -t tmpfs -o "$0" tmpfs ${ROOT}
-ip link set lo up
-exec "$@"`
+const SET_UP = withVariables({ ROOT }, embed('./git-sandbox.sh', import.meta.url))
 
 /** @param command - the command of `prepareComposeProgram` */
 export function gitSandboxFor(

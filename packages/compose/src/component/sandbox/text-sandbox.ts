@@ -1,25 +1,16 @@
 /** The commands of util-linux that confine the reading of a pasted project. See ADR 0093. */
 import { dirname, join, relative } from 'node:path'
+import { embed } from '@mycelium/interface/embed'
 import { isWithin } from '../../core/apply/file-merge.ts'
+import { withVariables } from '../../core/apply/guest-scripts.ts'
 
 /** The root directory of Compose: a private tmpfs, in which the reader also stages its copies. */
 const ROOT = '/dev/shm'
-const ROOT_MEBIBYTES = 16
 /** Where Compose finds itself and its libraries. */
 const PROGRAM = '/program'
 const DIE_WITH_PARENT = ['setpriv', '--no-new-privs', '--pdeathsig=KILL']
 
-/** The link gives each copy the same path for the reader and for Compose. */
-const SET_UP = `
-mount -n -t tmpfs -o size=${ROOT_MEBIBYTES}m,mode=0700,nosuid,nodev tmpfs ${ROOT}
-mkdir ${ROOT}${PROGRAM} ${ROOT}/dev
-: > ${ROOT}/dev/null
-ln -s / ${ROOT}${ROOT}
-mount -n --bind "$0" ${ROOT}${PROGRAM}
-mount -n -o remount,bind,ro ${ROOT}${PROGRAM}
-unshare --user --root=${ROOT} "$1" --version > /dev/null
-shift
-exec "$@"`
+const SET_UP = withVariables({ ROOT, PROGRAM }, embed('./text-sandbox.sh', import.meta.url))
 
 interface Sandbox {
   /** The prefix that runs the reader without a network, and with mounts that end with it. */

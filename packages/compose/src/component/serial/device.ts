@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process'
 import { close, constants, open } from 'node:fs'
 import { isatty, ReadStream } from 'node:tty'
 import { promisify } from 'node:util'
+import { embed } from '@mycelium/interface/embed'
 import type { LineSettings } from '../../core/serial/frames.ts'
 
 const OPEN_FLAGS = constants.O_RDWR | constants.O_NOCTTY | constants.O_NONBLOCK
@@ -11,17 +12,7 @@ const RUN_MS_MAX = 10_000
 const DRAIN_MS_MAX = 2_000
 /** With `clocal`, opening the device does not wait for a modem's carrier. */
 const RAW = ['raw', '-echo', '-iexten', 'cs8', '-parenb', 'clocal', 'cread']
-/**
- * Sets any speed, which `stty` can only since coreutils 9.8. It reads the kernel's `termios2` with
- * TCGETS2, replaces both speeds in `c_cflag` by BOTHER, and writes it with TCSETS2. The numbers are
- * the same on x86-64 and arm64. Every Debian and Ubuntu has Perl.
- */
-const SET_SPEED = `my ($path, $baud) = @ARGV; my $line = "\\0" x 44;
-sysopen(my $tty, $path, ${OPEN_FLAGS}) or die "$!\\n";
-ioctl($tty, 0x802c542a, $line) or die "$!\\n";
-substr($line, 8, 4) = pack("L", unpack("x8 L", $line) & ~0x100f100f | 0x1000);
-substr($line, 36, 8) = pack("L L", $baud, $baud);
-ioctl($tty, 0x402c542b, $line) or die "the speed $baud cannot be set: $!\\n";`
+const SET_SPEED = embed('./set-speed.pl', import.meta.url)
 
 /** Returns a stream that can also be written to. */
 export async function openDevice(path: string): Promise<ReadStream> {
@@ -63,7 +54,7 @@ export async function setLine(path: string, settings: LineSettings): Promise<voi
   // The output never leaves while the device withholds CTS.
   await stty(path, flags, DRAIN_MS_MAX).catch(() => stty(path, ['-drain', ...flags]))
   await stty(path, ['-drain', `${baud}`]).catch(() =>
-    run('perl', ['-e', SET_SPEED, path, `${baud}`], RUN_MS_MAX),
+    run('perl', ['-e', SET_SPEED, path, `${OPEN_FLAGS}`, `${baud}`], RUN_MS_MAX),
   )
 }
 

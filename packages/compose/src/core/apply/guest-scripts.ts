@@ -47,6 +47,15 @@ export function quoted(...words: readonly string[]): string {
   return words.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(' ')
 }
 
+/** Returns a script that first sets these variables, without exporting them. */
+export function withVariables(
+  variables: Readonly<Record<string, string | number>>,
+  script: string,
+): string {
+  const lines = Object.entries(variables).map(([name, value]) => `${name}=${quoted(`${value}`)}\n`)
+  return lines.join('') + script
+}
+
 /**
  * Returns a script that runs Compose with its arguments. It holds both the model and the secrets,
  * so that they change atomically and appear in no process's arguments.
@@ -161,49 +170,3 @@ export function withDependencies({ services }: Roster, names: readonly string[])
   for (const name of all) for (const other of services[name] ?? []) all.add(other)
   return [...all]
 }
-
-/** How long an apply waits for the boot script, which may be waiting for a service's health. */
-const BOOT_WAIT_SECONDS_MAX = 120
-
-/** Shell functions that are available to a job. Most start no process. */
-export const JOB_FUNCTIONS: string = `umask 077
-mkdir -p ${OWN_FOLDER} && chmod 700 ${OWN_FOLDER} && mkdir -p -m 755 ${PROJECT_FOLDER}
-cd ${PROJECT_FOLDER} || exit
-kinds() {
-  for path; do
-    if [ -L "$path" ]; then echo link
-    elif [ -d "$path" ]; then echo folder
-    elif [ -f "$path" ]; then echo file
-    elif [ -e "$path" ]; then echo other
-    else echo none; fi
-  done
-}
-hash_one() { sha256sum < "$1"; }
-count_files() { find "$1" ! -type d | wc -l; }
-remove_empty() { find "$1" -depth -type d -exec rmdir {} +; }
-change_mode() { [ "$(stat -c %a "$1")" != "$2" ] || chmod "$3" "$1"; }
-link_pairs() {
-  while [ $# -gt 0 ]; do
-    [ "$1" -ef "$2" ] || ln -f "$1" "$2" || return
-    shift 2
-  done
-}
-list_names() { [ ! -d "$1" ] || ls -1 "$1"; }
-flush() { sync -f .; }
-commit() {
-  flush
-  for name; do mv -f "${OWN_FOLDER}/$name.next" "${OWN_FOLDER}/$name" || return; done
-  flush
-}
-remove_at_exit() {
-  doomed=$1
-  trap 'printf "DELETE /containers/%s?force=1&v=1 HTTP/1.0\\r\\n\\r\\n" "$doomed" |
-    nc.openbsd -U /run/docker.sock > /dev/null' EXIT
-}
-waited=0
-await_boot() {
-  while [ -e ${TURN_FOLDER}/boot ] && [ $((waited += 1)) -le ${BOOT_WAIT_SECONDS_MAX} ]; do
-    sleep 1
-  done
-}
-`

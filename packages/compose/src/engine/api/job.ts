@@ -3,18 +3,22 @@
  */
 import { randomUUID } from 'node:crypto'
 import type { Duplex } from 'node:stream'
+import { embed } from '@mycelium/interface/embed'
 import { OutputDemultiplexer, LineReader } from '../../core/engine-api/engine-output.ts'
 import { causeIn, failureMessage } from '../../core/apply/failure-message.ts'
 import {
   GUEST_ROOT,
-  JOB_FUNCTIONS,
   OWN_FOLDER,
   quoted,
   TURN_FOLDER,
+  withVariables,
 } from '../../core/apply/guest-scripts.ts'
+import { PROJECT_FOLDER } from '../../core/model/project-source.ts'
 import { MOUNTED_FOLDER } from '../../core/model/share-mount.ts'
 import { ComposeFailedError, EngineUnreachableError } from '../../errors.ts'
 import { type EngineApi, unless } from './engine-api.ts'
+
+const SET_UP = embed('./job.sh', import.meta.url)
 
 /** An empty image that the guest has. */
 export const TOOLS_IMAGE = 'mycelium-tools'
@@ -70,7 +74,7 @@ export async function withJob<T>(
     },
   })
   return await withShell(api, Id, (job, stream) => {
-    stream.write(JOB_FUNCTIONS)
+    stream.write(`${withVariables({ OWN_FOLDER, PROJECT_FOLDER, TURN_FOLDER }, SET_UP)}\n`)
     return work(job)
   })
 }

@@ -15,21 +15,6 @@ import { stageFiles } from './guest-files.ts'
 import { type Job, withJob } from '../api/job.ts'
 import type { Notes } from '../api/notes.ts'
 
-/** Creates each path that is missing. It takes a path, a kind, a mode and an owner for each. */
-const CREATE = `set -e; umask 022
-while [ $# -gt 0 ]; do
-  if [ ! -e "$1" ] && [ ! -L "$1" ]; then
-    mkdir -p "\${1%/*}"
-    if [ "$2" = file ]; then : > "$1"; else mkdir "$1"; fi
-    chown "$4" "$1"; chmod "$3" "$1"
-  fi
-  shift 4
-done`
-/** Prints a line if there is a file with content, or a link, at a path or below it. */
-const FIND_DATA = '[ ! -e "$1" ] || find "$1" ! -type d -size +0c -print -quit'
-/** Moves the second path to the first, which has no data. */
-const REPLACE = 'umask 022; mkdir -p "${1%/*}" && rm -rf "$1" && mv "$2" "$1"'
-
 export async function settleIn(
   api: EngineApi,
   source: ProjectSource,
@@ -95,18 +80,18 @@ export async function prepareHostDirectories(
     // Check again, because the upload can take long, and services kept running meanwhile.
     await checkEmpty(job, directory)
     await save([...records, { path, guestPath, origin: 'importing', isMounted: true, staged }])
-    await job.run('sh', '-c', REPLACE, 'sh', guestPath, staged)
+    await job.run('replace_empty', guestPath, staged)
   }
   const wanted = (source.hostDirectories ?? []).flatMap(({ guestPath, kind, mode, uid, gid }) => [
     ...[guestPath, kind, mode.toString(8), `${uid}:${gid}`],
   ])
-  if (wanted.length > 0) await job.run('sh', '-c', CREATE, 'sh', ...wanted)
+  if (wanted.length > 0) await job.run('create_missing', ...wanted)
   return settled
 }
 
 /** @throws {ProjectRefusedError} if the directory has data */
 async function checkEmpty(job: Job, directory: HostDirectory): Promise<void> {
-  const found = await job.run('sh', '-c', FIND_DATA, 'sh', directory.guestPath)
+  const found = await job.run('find_data', directory.guestPath)
   if (found.length > 0) throw occupiedError(directory)
 }
 

@@ -1,5 +1,6 @@
 /** Adds the service that ends TLS to a project's model. See ADR 94. */
 import { SPLICED_PORTS } from '@mycelium/interface'
+import { embed } from '@mycelium/interface/embed'
 import { composeNameOf } from '../../core/apply/compose-name.ts'
 import { OWN_FOLDER } from '../../core/apply/guest-scripts.ts'
 import type { ComposeModel, ComposePort, ProjectSource } from '../../core/model/project-source.ts'
@@ -12,8 +13,10 @@ import {
   publisherOf,
 } from '../../core/https/proxy-backends.ts'
 import { proxyConfig } from '../../core/https/proxy-config.ts'
-import { CONFIG_VARIABLE, KEPT_FOLDER, START_SCRIPT } from '../../core/https/proxy-layout.ts'
+import { CONFIG_VARIABLE, KEPT_FOLDER } from '../../core/https/proxy-layout.ts'
 import { HTTPS_PORT, type HttpsRoute } from '../../core/model/site.ts'
+
+const START_SCRIPT = embed('./proxy-start.sh', import.meta.url)
 
 /** The guest's port for the spliced connections to each port of the shared address. */
 const SPLICED = [

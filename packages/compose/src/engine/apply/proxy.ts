@@ -1,15 +1,26 @@
 /** Loads and controls the proxy that ends TLS in a guest. */
 import { createReadStream } from 'node:fs'
 import { prepareProxyArchive } from '@mycelium/images'
+import { embed } from '@mycelium/interface/embed'
 import { within } from '@mycelium/interface/system'
 import { failureMessage } from '../../core/apply/failure-message.ts'
+import { withVariables } from '../../core/apply/guest-scripts.ts'
 import { PROXY_IMAGE, PROXY_SERVICE } from '../../core/https/proxy-backends.ts'
-import { type CertificateKind, PROXY_SCRIPTS } from '../../core/https/proxy-layout.ts'
+import {
+  ADMIN_PORT,
+  type CertificateKind,
+  KEPT_FOLDER,
+  PINS,
+} from '../../core/https/proxy-layout.ts'
 import { NAME_LENGTH_MAX } from '../../core/model/site.ts'
 import { ComposeFailedError } from '../../errors.ts'
 import type { EngineApi } from '../api/engine-api.ts'
 import { exec } from '../streams/exec.ts'
 import { loadArchive } from '../resources/images.ts'
+
+const CONTROL = embed('./proxy-control.sh', import.meta.url)
+/** The functions of that script. */
+type Operation = 'show' | 'request' | 'install' | 'pin' | 'drain'
 
 /** The most characters that are read of a script's output. A handshake has about 5,000. */
 const OUTPUT_LENGTH_MAX = 65_536
@@ -28,8 +39,8 @@ export interface ProxyCertificates {
 
 export function proxyCertificates(api: EngineApi): ProxyCertificates {
   // A guest that never answers must not keep a node from checking other projects.
-  const run = (script: keyof typeof PROXY_SCRIPTS, ...args: string[]): Promise<string> =>
-    within(STEP_MS_MAX, api.signal, (signal) => runInProxy(api.until(signal), script, ...args))
+  const run = (operation: Operation, ...args: string[]): Promise<string> =>
+    within(STEP_MS_MAX, api.signal, (signal) => runInProxy(api.until(signal), operation, ...args))
   return {
     served: async (name) => PEM_CERTIFICATE.exec(await run('show', name))?.[0],
     request: (kind, names) => {
@@ -53,13 +64,14 @@ export async function loadProxyImage(
   await loadArchive(api, PROXY_IMAGE, createReadStream(archivePath))
 }
 
-/** Runs a script in the proxy's container, and returns its output. */
+/** Runs an operation in the proxy's container, and returns its output. */
 export async function runInProxy(
   api: EngineApi,
-  script: keyof typeof PROXY_SCRIPTS,
+  operation: Operation,
   ...args: readonly string[]
 ): Promise<string> {
-  const command = ['sh', '-c', PROXY_SCRIPTS[script], 'sh', ...args]
+  const script = withVariables({ ADMIN_PORT, KEPT_FOLDER, PINS }, CONTROL)
+  const command = ['sh', '-c', script, 'sh', operation, ...args]
   const execution = await exec(api, { service: PROXY_SERVICE, command })
   const texts = { stdout: '', stderr: '' }
   for await (const { stream, bytes } of execution.output) {

@@ -14,12 +14,6 @@ import { TOOLS_IMAGE, withJob } from '../api/job.ts'
 import { mountsLike, TEMPORARY_LABEL } from '../resources/volumes.ts'
 
 const NOT_OPENED = /Error setting up pivot dir|disk quota exceeded/
-/**
- * Puts the first layer and its parents below the second. The overlay2 driver reads a layer's
- * parents from its file `lower` at each mount, and names each by the id in its file `link`.
- */
-const STACK =
-  'link=$(cat "$1/link") && rest=$(cat "$1/lower") && printf %s "l/$link:$rest" > "$2/lower"'
 
 /** Calls `read` with the container's id, and with a stand-in's if its files cannot be opened. */
 export async function withReadable<T>(
@@ -42,14 +36,7 @@ export async function withReadable<T>(
         HostConfig: { ...mountsLike(container), NetworkMode: 'none' },
       },
     })
-    await job.run(
-      'sh',
-      '-c',
-      STACK,
-      'sh',
-      await layerOf(api, container.Id),
-      await layerOf(api, name),
-    )
+    await job.run('stack_layers', await layerOf(api, container.Id), await layerOf(api, name))
     return await read(name)
   })
 }

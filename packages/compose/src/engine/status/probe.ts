@@ -5,6 +5,7 @@
 import { randomUUID } from 'node:crypto'
 import { addAbortListener } from 'node:events'
 import type { Duplex } from 'node:stream'
+import { embed } from '@mycelium/interface/embed'
 import { OutputDemultiplexer, LineReader } from '../../core/engine-api/engine-output.ts'
 import { PROBE_BINDS } from '../../core/status/usage.ts'
 import { EngineUnreachableError } from '../../errors.ts'
@@ -13,13 +14,11 @@ import { failing } from '../resources/images.ts'
 import { keptContainer } from '../api/kept-container.ts'
 
 const PROBE = 'mycelium-usage'
-/** The probe waits this long for another request. A start costs far more than an answer. */
-const PROBE_IDLE_SECONDS = 60
 /** The most lines that are read of one answer. */
 const PROBE_LINES_MAX = 64
 
 const CONFIG = {
-  Cmd: ['/usr/bin/sh', '-c', `while read -r -t ${PROBE_IDLE_SECONDS} line; do eval "$line"; done`],
+  Cmd: ['/usr/bin/sh', '-c', embed('./probe.sh', import.meta.url)],
   ...{ OpenStdin: true, StopSignal: 'SIGKILL' },
   HostConfig: {
     Binds: ['/usr:/usr:ro', ...PROBE_BINDS],

@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import { UsageError } from '@mycelium/component'
+import { embed } from '@mycelium/interface/embed'
 import { pause } from '@mycelium/interface/system'
 import { compose, withLedger } from '../../config/read-config.ts'
 import { oneLine } from '../../failures.ts'
@@ -12,12 +13,7 @@ import { STOP_MS_MAX, type TrialOrder, type TrialReport } from './messages.ts'
 import { startAgain } from './start-again.ts'
 
 const REPORT_INTERVAL_MS = 200
-
-/** A thread that ends this process even if its main thread hangs and its parent is gone. */
-const WATCHDOG = `setTimeout(
-  () => process.kill(process.pid, 'SIGKILL'),
-  process.getBuiltinModule('node:worker_threads').workerData,
-)`
+const WATCHDOG = embed('./watchdog-main.ts', import.meta.url)
 
 /** Runs the daemon and reports its health, until `ended` aborts or the parent process is gone. */
 export async function runTrial(ended: AbortSignal): Promise<void> {

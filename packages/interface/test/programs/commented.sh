@@ -1,0 +1,6 @@
+#!/bin/sh
+# A header.
+for word; do
+  # A comment.
+  echo "$#"
+done
