@@ -75,6 +75,7 @@ const search = {
 /** Runs `maxWorkers` files at a time, after the projects with a lower `groupOrder`. */
 const system = (init: { readonly maxWorkers: number; readonly groupOrder: number }) => ({
   ...common,
+  setupFiles: [...common.setupFiles, 'scripts/ci/warnings-setup.ts'],
   testTimeout: SYSTEM_TEST_TIMEOUT_MS,
   hookTimeout: SYSTEM_TEST_TIMEOUT_MS,
   fileParallelism: init.maxWorkers > 1,

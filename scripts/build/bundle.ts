@@ -118,11 +118,7 @@ async function split(slices: readonly Slice[]): Promise<readonly OutputChunk[]> 
     experimental: { chunkOptimization: { avoidRedundantChunkLoads: false } },
     transform: {
       target,
-      define: {
-        'import.meta.url': URL_NAME,
-        'process.dlopen': DLOPEN_NAME,
-        IS_MYCELIUM_COMMAND: 'true',
-      },
+      define: { 'import.meta.url': URL_NAME, 'process.dlopen': DLOPEN_NAME },
     },
     output: {
       dir: join(dist, PARTS_FOLDER),

@@ -1,5 +1,5 @@
 /** The two tasks that delete data, and that restic therefore takes part in. */
-import { checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
+import { checkReleasedOptions, checkType, signalOnly } from '@mycelium/interface/arguments'
 import { openFileStore } from '@mycelium/places'
 import { PRUNE_INIT } from './argument-shapes.ts'
 import { type IndexedPack, loadIndex } from './blob-index.ts'
@@ -50,7 +50,8 @@ async function maintain(
   init: PruneInit,
   work: (restic: Restic, repository: Unlocked) => Promise<void>,
 ): Promise<void> {
-  const { passphrase, login, restServer, isKnownToWork, clock, ...options } = init
+  const { passphrase, login, restServer, isKnownToWork, clock } = init
+  const options = signalOnly(init)
   await using store = openFileStore(url, { login, restServer, isKnownToWork, clock })
   const restic = await findRestic(url, init)
   const target = new Target(store)

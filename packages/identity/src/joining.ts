@@ -90,12 +90,12 @@ export function checkRejoinType(
   init: {
     readonly own: Certificate
     readonly offered: Certificate
-    readonly network: NetworkStateInit
+    readonly network: Required<Pick<NetworkStateInit, 'genesis' | 'facts'>>
   },
 ): void {
   const { own, offered, network } = init
   if (!isSclerotium(own.nodeType) || isSclerotium(offered.nodeType)) return
-  const state = createNetworkState({ crypto }, network)
+  const state = createNetworkState({ crypto }, { genesis: network.genesis, facts: network.facts })
   if (state.isCertificateRevoked(fullCertificatesSerial(own.subject))) return
   throw new NodeTypeError(
     'this is a full node, and the token is for another type, which would drop its vote: rejoin ' +

@@ -9,12 +9,6 @@
 // Cores are compiled without the types of Node.
 declare const process: { emitWarning(message: string, options: { code: string }): void }
 
-/**
- * This is defined only in the bundle of the command `mycelium`. Its components pass whole contexts
- * as options, and its operator could not act on a warning about that.
- */
-declare const IS_MYCELIUM_COMMAND: true | undefined
-
 /** The kinds of values, each with its name in messages and its test. */
 const KINDS: Record<Kind, readonly [words: string, test: (value: unknown) => boolean]> = {
   any: ['anything', () => true],
@@ -57,6 +51,13 @@ export type Shape<Fields> = { readonly [Name in keyof NonNullable<Fields>]-?: Ar
 
 /** The shape of `AbortOptions`. */
 export const ABORT_OPTIONS = { signal: 'signal?' } as const
+
+/** Returns the `AbortOptions` within a wider object, of whose other fields a library would warn. */
+export function signalOnly(options?: { readonly signal?: AbortSignal | undefined }): {
+  readonly signal?: AbortSignal
+} {
+  return options?.signal ? { signal: options.signal } : {}
+}
 
 /** Messages do not show the value of an argument with such a name, or of one for bytes. */
 const SECRET = /secret|pass|token|private|seed/i
@@ -159,7 +160,7 @@ export type WarningCode = 'MYCELIUM_UNKNOWN_OPTION' | 'MYCELIUM_MISUSE'
 
 /** Emits a process warning, unless its message is among the recent ones. */
 export function warnOnce(code: WarningCode, message: string): void {
-  if (typeof IS_MYCELIUM_COMMAND !== 'undefined' || warned.has(message)) return
+  if (warned.has(message)) return
   if (warned.size === WARNINGS_MAX) warned.clear()
   warned.add(message)
   process.emitWarning(message, { code })
@@ -179,8 +180,7 @@ function inspectOptions(
   if ('throwIfAborted' in given) {
     onDoubt('MYCELIUM_MISUSE', `options of ${caller} must be { signal }, got the signal itself`)
   }
-  const isSilent = typeof IS_MYCELIUM_COMMAND !== 'undefined' && onDoubt === warnOnce
-  for (const name of isSilent ? [] : Object.keys(given)) {
+  for (const name of Object.keys(given)) {
     if (Object.hasOwn(shape, name) || given[name] === undefined) continue
     const known = Object.keys(shape).join(', ')
     onDoubt('MYCELIUM_UNKNOWN_OPTION', `${name} is not an option of ${caller}, which has ${known}`)

@@ -7,6 +7,7 @@ import {
   checkOptions,
   checkReleasedOptions,
   checkType,
+  signalOnly,
 } from '../src/arguments.ts'
 
 /** Returns the process warnings that `act` causes. */
@@ -78,4 +79,10 @@ it('checkFactory notices that the first argument was left out', async () => {
   expect(await warningsOf(() => create({ ttlMs: 5 }, {}))).toEqual([
     'MYCELIUM_UNKNOWN_OPTION: ttlMs belongs in init: the call is createLock(deps, init)',
   ])
+})
+
+it('takes only the signal out of a wider object', () => {
+  const context = { signal: new AbortController().signal, actor: 'alice' }
+  expect(signalOnly(context)).toStrictEqual({ signal: context.signal })
+  expect([signalOnly(), signalOnly({ signal: undefined })]).toStrictEqual([{}, {}])
 })

@@ -88,9 +88,7 @@ function sleepyClock() {
 
 /** Starts a daemon, stops it once it is ready, and returns its warnings. */
 async function warningsOf(options: readonly string[]): Promise<readonly string[]> {
-  // Only the bundle is silent about the contexts that components pass as options.
-  const quiet = '--disable-warning=MYCELIUM_UNKNOWN_OPTION'
-  const args = ['--conditions=@mycelium/source', quiet, ...options, bin, 'up', '--dev']
+  const args = ['--conditions=@mycelium/source', ...options, bin, 'up', '--dev']
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] })
   onTestFinished(() => {
     child.kill('SIGKILL')

@@ -12,7 +12,7 @@ import {
   TRANSACTION_BYTES_MAX,
   TRANSACTION_MUTATIONS_MAX,
 } from '@mycelium/interface'
-import { checkOptions, checkType } from '@mycelium/interface/arguments'
+import { checkOptions, checkType, signalOnly } from '@mycelium/interface/arguments'
 import {
   type Batch,
   type Datastore,
@@ -48,10 +48,6 @@ export function createDatastore(
 
 type Source<Item> = Iterable<Item> | AsyncIterable<Item>
 
-/** Callers pass options of their own along, which the store would warn of. */
-const signalOf = (options: AbortOptions | undefined): AbortOptions =>
-  options?.signal ? { signal: options.signal } : {}
-
 class StoreDatastore implements Datastore {
   readonly #state: KeyValueState
   readonly #prefix: string
@@ -67,7 +63,7 @@ class StoreDatastore implements Datastore {
   }
 
   async get(key: Key, options?: AbortOptions): Promise<Uint8Array> {
-    const found = await this.#state.get(this.#keyOf(key), signalOf(options))
+    const found = await this.#state.get(this.#keyOf(key), signalOnly(options))
     // A member returns the bytes of its state, and the users of a datastore may change theirs.
     if (found !== undefined) return new Uint8Array(found.value)
     // The users of a datastore recognize this error by its name.
@@ -76,7 +72,7 @@ class StoreDatastore implements Datastore {
   }
 
   async has(key: Key, options?: AbortOptions): Promise<boolean> {
-    return (await this.#state.get(this.#keyOf(key), signalOf(options))) !== undefined
+    return (await this.#state.get(this.#keyOf(key), signalOnly(options))) !== undefined
   }
 
   async delete(key: Key, options?: AbortOptions): Promise<void> {
@@ -127,7 +123,7 @@ class StoreDatastore implements Datastore {
     const start = this.#prefix + (prefix || '/')
     let after: string | undefined
     do {
-      const page = await readPage(this.#state, start, { ...signalOf(options), after })
+      const page = await readPage(this.#state, start, { ...signalOnly(options), after })
       for (const { key, value } of page.items) {
         yield { key: new Key(key.slice(this.#prefix.length), false), value: new Uint8Array(value) }
       }
@@ -140,7 +136,7 @@ class StoreDatastore implements Datastore {
   }
 
   async #write(success: readonly Mutation[], options: AbortOptions | undefined): Promise<void> {
-    await this.#state.transact({ compare: [], success }, signalOf(options))
+    await this.#state.transact({ compare: [], success }, signalOnly(options))
   }
 }
 

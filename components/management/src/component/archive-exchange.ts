@@ -18,6 +18,7 @@ import {
   unpack,
 } from '@mycelium/component/signed'
 import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
+import { signalOnly } from '@mycelium/interface/arguments'
 import { Serial } from '@mycelium/interface/serial'
 
 export type ArchiveExchangeDeps = NodeContext & Links & Pick<SharedState, 'directory'>
@@ -145,7 +146,11 @@ export class ArchiveExchange {
   }
 
   async #fetchFrom(node: NodeId, id: string, options: AbortOptions): Promise<ArchiveHead> {
-    const channel = await this.#deps.channels.open(node, `${this.#service}/${id}`, options)
+    const channel = await this.#deps.channels.open(
+      node,
+      `${this.#service}/${id}`,
+      signalOnly(options),
+    )
     using watch = this.#watch(channel, options.signal)
     return await this.add(watch.pass(channel.source), (head) => {
       if (head.id !== id) throw new NotReadyError(`${node} has sent another archive`)

@@ -11,6 +11,7 @@ import {
   type SignedRecordStoreDeps,
 } from '@mycelium/component/records'
 import type { AbortOptions, UnixMs } from '@mycelium/interface'
+import { signalOnly } from '@mycelium/interface/arguments'
 import type { Mirror } from '@mycelium/interface/mirror'
 import { withTimeout } from '@mycelium/interface/system'
 import { checkGatewayRoom } from '@mycelium/lan'
@@ -181,7 +182,9 @@ export class VmStore implements AsyncDisposable {
     const key = VMS_PREFIX + name
     const free = [key, ...alongside.map((put) => put.key)].map((key) => ({ key, modRevision: 0n }))
     const decide = async (): Promise<RecordUpdate<VmDefinition | undefined>> => {
-      const stored = await Promise.all(free.map((one) => this.#state.get(one.key, options)))
+      const stored = await Promise.all(
+        free.map((one) => this.#state.get(one.key, signalOnly(options))),
+      )
       if (stored.some(Boolean)) return { value: undefined, isUnchanged: true }
       const room = await this.#admissionGuard(options)
       const value = admit ? await admit(definition, await this.list(options)) : definition
@@ -246,7 +249,8 @@ export class VmStore implements AsyncDisposable {
 
   /** It must be read before the VMs that a check counts. */
   async #admissionGuard(options: AbortOptions): Promise<RecordGuard> {
-    const { modRevision = 0n } = (await this.#state.get(ADMISSION_GUARD_KEY, options)) ?? {}
+    const { modRevision = 0n } =
+      (await this.#state.get(ADMISSION_GUARD_KEY, signalOnly(options))) ?? {}
     return {
       alongside: [this.#records.signedPut(ADMISSION_GUARD_KEY, new Uint8Array())],
       conditions: [{ key: ADMISSION_GUARD_KEY, modRevision }],

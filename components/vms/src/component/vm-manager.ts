@@ -1,6 +1,7 @@
 import { rmdir } from 'node:fs/promises'
 import { type Finding, isReachable, NotReadyError } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
+import { signalOnly } from '@mycelium/interface/arguments'
 import { pause } from '@mycelium/interface/system'
 import { OwnGateway, type ServiceGateway, usableGateways, type VmsView } from '@mycelium/lan'
 import { type GatewayOffer, VMS_PREFIX } from '@mycelium/lan/core'
@@ -173,7 +174,7 @@ export class VmManager implements AsyncDisposable {
   async untilKnown(options: AbortOptions): Promise<void> {
     if (this.#definitions?.isWhole !== false) return
     const { clock, state } = this.#deps
-    await state.range({ prefix: VMS_PREFIX }, { ...options, limit: 1 })
+    await state.range({ prefix: VMS_PREFIX }, { ...signalOnly(options), limit: 1 })
     await Promise.race([this.#definitions.whole, pause(OFFER_MS_MAX, this.#stopped.signal, clock)])
   }
 

@@ -5,6 +5,7 @@
 import { NotReadyError, type Paths } from '@mycelium/component'
 import type { CommandContext } from '@mycelium/component/cli'
 import type { AbortOptions } from '@mycelium/interface'
+import { signalOnly } from '@mycelium/interface/arguments'
 import { openFileStore, type PlaceLogin } from '@mycelium/places'
 import { BRIDGE_SCHEME } from '../constants.ts'
 import { Target } from '../target.ts'
@@ -60,7 +61,10 @@ export async function readUsage(
   const tunnel = await tunnelTo(deps, url, options)
   if (tunnel === undefined) return undefined
   await using store = openFileStore(url, tunnel)
-  const bytes = await new Target(store).read('usage', options, { offset: 0, length: 1_024 })
+  const bytes = await new Target(store).read('usage', signalOnly(options), {
+    offset: 0,
+    length: 1_024,
+  })
   try {
     return storeUsage.parse(JSON.parse(String(bytes)))
   } catch (cause) {

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { codeOf, ConflictError, readStateFile } from '@mycelium/component'
 import { PROJECTS_PREFIX } from '@mycelium/compose/component'
 import { publicKeyOf } from '@mycelium/identity'
+import { signalOnly } from '@mycelium/interface/arguments'
 import { VMS_PREFIX } from '@mycelium/lan/core'
 import { PROCESSES_PREFIX } from '@mycelium/processes/component'
 import { VOLUMES_PREFIX } from '@mycelium/storage/component'
@@ -51,7 +52,7 @@ export async function beginRecovery(context: Context, job: Job): Promise<void> {
   const mutations = DROPPED_PREFIXES.map(
     (prefix) => ({ type: 'delete', range: { prefix } }) as const,
   )
-  await primary.state.transact({ compare: [], success: mutations }, job)
+  await primary.state.transact({ compare: [], success: mutations }, signalOnly(job))
   // A machine that has survived must not join in, since it would delete what is no longer listed.
   const { node: self, network } = membership.status()
   for (const node of new Set([...members, ...(network?.authorities ?? [])])) {

@@ -7,6 +7,7 @@ import {
   ReconcileLoop,
 } from '@mycelium/component'
 import type { AbortOptions, LeaseView, NodeId } from '@mycelium/interface'
+import { signalOnly } from '@mycelium/interface/arguments'
 import { messageOf } from '@mycelium/interface/errors'
 import { withTimeout } from '@mycelium/interface/system'
 import type { Context } from './context.ts'
@@ -102,7 +103,7 @@ export class Supervisor implements AsyncDisposable {
   async report(given: AbortOptions & { isHere?: boolean }): Promise<Report> {
     if (this.#holder) return this.#holder.report
     const node = this.#otherHolder(given.isHere)
-    return await askReport(this.#context, node, this.#record.name, given)
+    return await askReport(this.#context, node, this.#record.name, signalOnly(given))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -18,6 +18,7 @@ import type {
   Mutation,
   UnixMs,
 } from '@mycelium/interface'
+import { signalOnly } from '@mycelium/interface/arguments'
 import { Mirror, readPrefix } from '@mycelium/interface/mirror'
 import { withClock } from '@mycelium/interface/system'
 import type { ZodType } from 'zod'
@@ -208,7 +209,7 @@ export class SignedRecordStore<Value> {
 
   /** Reads as {@link list} does, and returns each value with its key. */
   async entries(prefix: string, options: AbortOptions): Promise<(readonly [string, Value])[]> {
-    return (await readPrefix(this.#deps.state, prefix, options)).flatMap((item) => {
+    return (await readPrefix(this.#deps.state, prefix, signalOnly(options))).flatMap((item) => {
       try {
         return [[item.key, this.#open(item).value] as const]
       } catch {
@@ -219,7 +220,7 @@ export class SignedRecordStore<Value> {
 
   /** Reads as {@link entries} does, but rejects as `onUnreadable` says instead of skipping. */
   async allEntries(prefix: string, options: AbortOptions): Promise<(readonly [string, Value])[]> {
-    return (await readPrefix(this.#deps.state, prefix, options)).flatMap((item) => {
+    return (await readPrefix(this.#deps.state, prefix, signalOnly(options))).flatMap((item) => {
       const record = this.#openOrRefuse(item)
       return record ? [[item.key, record.value] as const] : []
     })
@@ -227,7 +228,7 @@ export class SignedRecordStore<Value> {
 
   /** Reads the current record. Rejects as `onUnreadable` says if it cannot be read. */
   async read(key: string, options: AbortOptions): Promise<StoredRecord<Value> | undefined> {
-    return this.#openOrRefuse(await this.#deps.state.get(key, options))
+    return this.#openOrRefuse(await this.#deps.state.get(key, signalOnly(options)))
   }
 
   /**
@@ -242,7 +243,7 @@ export class SignedRecordStore<Value> {
   ): Promise<boolean> {
     const success = [this.signedPut(key, this.#init.codec.encode(value)), ...alongside]
     const compare = success.map((put) => ({ key: put.key, modRevision: 0n }))
-    return (await this.#deps.state.transact({ compare, success }, options)).succeeded
+    return (await this.#deps.state.transact({ compare, success }, signalOnly(options))).succeeded
   }
 
   /**
@@ -259,7 +260,7 @@ export class SignedRecordStore<Value> {
     const { state } = this.#deps
     const { attemptsMax = ATTEMPTS_MAX } = this.#init
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
-      const stored = await state.get(key, options)
+      const stored = await state.get(key, signalOnly(options))
       const { value: current, at: before = 0 } = this.#openOrRefuse(stored) ?? {}
       const { value, isUnchanged, alongside = [], conditions = [] } = await decide(current)
       if (isUnchanged) return { value, at: before }
@@ -268,7 +269,7 @@ export class SignedRecordStore<Value> {
       const own = { key, modRevision: stored?.modRevision ?? 0n }
       const compare = [own, ...conditions, ...(guard?.conditions ?? [])]
       const success = [this.#mutationOf(key, value, at), ...alongside, ...(guard?.alongside ?? [])]
-      const { succeeded } = await state.transact({ compare, success }, options)
+      const { succeeded } = await state.transact({ compare, success }, signalOnly(options))
       if (succeeded) return { value, at }
     }
     throw new NotReadyError(`other nodes keep changing ${key}`, { fix: 'try again' })
@@ -282,7 +283,7 @@ export class SignedRecordStore<Value> {
     key: string,
     options: AbortOptions,
   ): Promise<Required<Omit<RecordUpdate<Value>, 'isUnchanged'>> | undefined> {
-    const stored = await this.#deps.state.get(key, options)
+    const stored = await this.#deps.state.get(key, signalOnly(options))
     const record = this.#openOrRefuse(stored)
     if (stored === undefined || record === undefined) return undefined
     const { value, at } = record
@@ -303,7 +304,7 @@ export class SignedRecordStore<Value> {
     by: (current: Value | undefined) => Value | undefined,
     options: AbortOptions,
   ): Promise<RecordGuard> {
-    const stored = await this.#deps.state.get(key, options)
+    const stored = await this.#deps.state.get(key, signalOnly(options))
     const { value, at = 0 } = this.#openOrRefuse(stored) ?? {}
     return {
       alongside: [this.#mutationOf(key, by(value), this.#timeAfter(at))],

@@ -1,5 +1,6 @@
 import { acquireLock, codeOf, NotReadyError } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
+import { signalOnly } from '@mycelium/interface/arguments'
 import { type Call, SHARED_STATE } from './call.ts'
 import type { Context } from './context.ts'
 import type { ProjectRecord } from './store.ts'
@@ -17,7 +18,7 @@ export async function isBeingChanged(
   name: string,
   options: AbortOptions,
 ): Promise<boolean> {
-  return (await leases.read(lockNameOf(name), options)).holder !== undefined
+  return (await leases.read(lockNameOf(name), signalOnly(options))).holder !== undefined
 }
 
 /**

@@ -1,6 +1,7 @@
 import { type ActorOptions, ForbiddenError, nodeId, UsageError } from '@mycelium/component'
 import { NamedStore, type SignedRecordStoreDeps } from '@mycelium/component/records'
 import type { AbortOptions } from '@mycelium/interface'
+import { signalOnly } from '@mycelium/interface/arguments'
 import { PROCESS_TABLE_PREFIX } from '@mycelium/processes/component'
 import * as z from 'zod'
 import { DEFAULT_NAMESPACE } from '@mycelium/component/core'
@@ -161,7 +162,8 @@ export class ProjectStore extends NamedStore<ProjectRecord> {
   async get(name: string, options: AbortOptions): Promise<ProjectRecord> {
     const record = await this.find(name, options)
     if (record) return record
-    if (!(await this.#state.get(PROCESS_TABLE_PREFIX + name, options))) refuseUnknown(name)
+    if (!(await this.#state.get(PROCESS_TABLE_PREFIX + name, signalOnly(options))))
+      refuseUnknown(name)
     throw new UsageError(`${name} is a process, not a project`, {
       remedy: 'see mycelium process --help',
     })

@@ -86,5 +86,6 @@ async function sendTo({ channel, packed }: Follower, message: DiskMessage): Prom
   const bytes = encodeDiskMessage(message)
   // The channel need not copy the bytes, and the garbage collector need not find them.
   const onReleased = (): void => void (bytes.buffer as ArrayBuffer).transfer(0)
-  await (packed?.packer ?? channel).send(bytes, { blockOffsets, onReleased })
+  if (packed?.packer) await packed.packer.send(bytes, { blockOffsets, onReleased })
+  else await channel.send(bytes, { onReleased })
 }

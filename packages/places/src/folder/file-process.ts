@@ -2,8 +2,9 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { embed } from '@mycelium/interface/embed'
 import type { Calls, Request, Response } from './file-main.ts'
 
-/** The comment names the process for those who find it stuck in `ps`. */
-const PROGRAM = `// accesses the directory of a witness\n${embed('./file-main.ts', import.meta.url)}`
+/** This first line names the process for those who find it stuck in `ps`. */
+const TITLE = '// accesses the directory of a witness\n'
+const PROGRAM = TITLE + embed('./file-main.ts', import.meta.url)
 
 /**
  * Runs file system calls in a child process. A hung mount blocks a thread, and Node has only four.

@@ -1,5 +1,6 @@
 import { type Conversation, type Handlers, requireFullNode, UsageError } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
+import { signalOnly } from '@mycelium/interface/arguments'
 import type { OutputSink } from '../client/attach.ts'
 import { STDERR, STDOUT } from '../constants.ts'
 import type { ProgramFile } from '../core/program.ts'
@@ -41,22 +42,22 @@ export function processHandlers(deps: Deps): ProcessHandlers {
     'process.pipe': async ({ name, ...pipe }, options) => {
       await prepare(deps, name, options)
       await store.catchUp(pipe.to, options)
-      await host.pipe(name, pipe, options)
+      await host.pipe(name, pipe, signalOnly(options))
       return {}
     },
     'process.move': async ({ name, from, to }, options) => {
       await prepare(deps, name, options)
       const move = { from: from as NodeId, to: to as NodeId | undefined }
-      return viewOf(await host.move(name, move, options), store.list())
+      return viewOf(await host.move(name, move, signalOnly(options)), store.list())
     },
     'process.change': async ({ name, cpuSeconds }, options) => {
       await prepare(deps, name, options)
-      await host.setComputeLimit(name, cpuSeconds * 1_000, options)
+      await host.setComputeLimit(name, cpuSeconds * 1_000, signalOnly(options))
       return {}
     },
     'process.kill': async ({ name }, options) => {
       await prepare(deps, name, options)
-      await host.kill(name, options)
+      await host.kill(name, signalOnly(options))
       await deps.listeners.reconcile(store.list())
       return {}
     },
@@ -71,13 +72,16 @@ async function prepare(deps: Deps, name: string | undefined, options: AbortOptio
 
 function runHandler(deps: Deps): ProcessHandlers['process.run'] {
   const { host, store, listeners, fabric } = deps
-  return async (input, { conversation, signal }) => {
+  return async (
+    { moduleBytes, isEverywhere, cpuSeconds, listen, ...input },
+    { conversation, signal },
+  ) => {
     await prepare(deps, input.pipe?.to, { signal })
-    const node = input.isEverywhere ? undefined : fabric.nodeId
-    using reserved = input.listen && (await listeners.reserve(input.name, input.listen))
+    const node = isEverywhere ? undefined : fabric.nodeId
+    using reserved = listen && (await listeners.reserve(input.name, listen))
     const address = reserved && { ...reserved.address, node }
     await conversation.send({})
-    const module = await receiveBytes(conversation, input.moduleBytes)
+    const module = await receiveBytes(conversation, moduleBytes)
     const files: ProgramFile[] = []
     for (const { path, sizeBytes } of input.files) {
       files.push(
@@ -92,7 +96,7 @@ function runHandler(deps: Deps): ProcessHandlers['process.run'] {
       files,
       address,
       listens: address !== undefined,
-      computeMsMax: input.cpuSeconds * 1_000,
+      computeMsMax: cpuSeconds * 1_000,
       nodes: input.nodes as NodeId[],
     }
     const report = await host.run(spec, { signal })

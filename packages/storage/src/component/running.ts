@@ -12,6 +12,7 @@ import {
 import type { ServiceReport } from '@mycelium/component/core'
 import { changeRules, type PlacementRules } from '@mycelium/component/core'
 import type { AbortOptions } from '@mycelium/interface'
+import { signalOnly } from '@mycelium/interface/arguments'
 import { type Advised, advisedOf } from '@mycelium/interface/errors'
 import { Mirror } from '@mycelium/interface/mirror'
 import { StorageClosedError } from '../errors.ts'
@@ -89,7 +90,10 @@ class LazyManager implements AsyncDisposable {
   /** Reads whether the network has a volume, without starting the engine. */
   async hasVolumes(options: AbortOptions): Promise<boolean> {
     const range = { prefix: VOLUMES_PREFIX }
-    return (await this.#context.state.range(range, { ...options, limit: 1 })).items.length > 0
+    return (
+      (await this.#context.state.range(range, { ...signalOnly(options), limit: 1 })).items.length >
+      0
+    )
   }
 
   cephNodesFor(name: string | undefined): readonly string[] | undefined {
@@ -239,7 +243,8 @@ function handlersOf(
       await volumes.remove(name, options)
       return {}
     },
-    'volume.attach': (input, options) => lazy.use(({ sockets }) => sockets.attach(input, options)),
+    'volume.attach': (input, options) =>
+      lazy.use(({ sockets }) => sockets.attach(input, signalOnly(options))),
     'volume.detach': ({ name }) => lazy.use(({ sockets }) => sockets.detach(name)),
   }
 }

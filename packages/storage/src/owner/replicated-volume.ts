@@ -17,6 +17,7 @@ import {
   checkReleasedOptions,
   checkType,
   type Shape,
+  signalOnly,
 } from '@mycelium/interface/arguments'
 import {
   REPLICA_OPTIONS,
@@ -115,9 +116,6 @@ const MOVE_OPTIONS: Shape<MoveOptions> = {
   renamed: 'object?',
   scrubsSnapshots: 'boolean?',
 }
-
-const abortableOf = (options: AbortOptions | undefined): AbortOptions =>
-  options?.signal ? { signal: options.signal } : {}
 
 type WriteOptions = AbortOptions & { readonly fua?: boolean }
 type Ask = (operation: Operation) => Promise<Outcome>
@@ -244,7 +242,7 @@ export class OwnedVolume<Driver extends VolumeDriver> implements ReplicatedVolum
 
   async scrub(options?: AbortOptions): Promise<ScrubResult> {
     checkReleasedOptions('volume.scrub', options, ABORT_OPTIONS)
-    const abortable = abortableOf(options)
+    const abortable = signalOnly(options)
     const outcome = await this.#init.driver.run({ type: 'scrub' }, options?.signal)
     assert(outcome.type === 'scrubbed')
     const ofSnapshots = await this.#init.scrubSnapshots?.(abortable)
@@ -264,7 +262,7 @@ export class OwnedVolume<Driver extends VolumeDriver> implements ReplicatedVolum
       (copy) => isInSync(copy) && !copy.isLeaving && !nodes.includes(copy.node),
     )
     if (options?.scrubsSnapshots && dropsSource)
-      await this.#init.scrubSnapshots?.(abortableOf(options))
+      await this.#init.scrubSnapshots?.(signalOnly(options))
     const outcome = count === this.#movesCount ? await driver.run(move, options?.signal) : undefined
     if (outcome?.type !== 'done') throw new StorageBusyError(`volume ${this.id}, by another move,`)
   }
@@ -287,7 +285,7 @@ export class OwnedVolume<Driver extends VolumeDriver> implements ReplicatedVolum
   async rollBack(...[target, options]: Parameters<ReplicatedVolume['rollBack']>): Promise<void> {
     checkFields('snapshot', target, VOLUME_SNAPSHOT)
     checkReleasedOptions('volume.rollBack', options, { ...REPLICA_OPTIONS, undo: 'string?' })
-    const abortable = abortableOf(options)
+    const abortable = signalOnly(options)
     await this.#change(abortable, async (ask) => {
       await using snapshot = this.#init.readSnapshot(target, options)
       const end = Math.min(target.sizeBytes, this.sizeBytes)

@@ -1,5 +1,6 @@
 /** Builds the status of the cards that VMs have on the LAN. */
 import type { AbortOptions } from '@mycelium/interface'
+import { signalOnly } from '@mycelium/interface/arguments'
 import type { NetworkedVm } from '../../core/networked-vm.ts'
 import type { Device } from '../lan/commands.ts'
 import { leaseNameOf, statusCodec } from '../lan/gateway-state.ts'
@@ -14,7 +15,7 @@ export async function describeDevices(
   const describe = async (definition: NetworkedVm, mac: string): Promise<Device> => {
     const { name: vm, gateways, isIsolated } = definition
     const lease = leaseNameOf(deviceSlotOf(vm))
-    const { holder, record } = await leases.read(lease, options)
+    const { holder, record } = await leases.read(lease, signalOnly(options))
     const { address, problems = [] } = statusCodec.decode(record, lease) ?? {}
     const offers = deviceOffersIn(directory)
     const standbys = ableAmong(offers, gateways).flatMap(({ node }) =>

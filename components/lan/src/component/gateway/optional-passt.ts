@@ -42,7 +42,8 @@ export class OptionalPasst implements Segment {
     if (this.#passt !== undefined || now < this.#pollAt) return
     this.#pollAt = now + POLL_INTERVAL_MS
     if (!hasPasst()) return
-    this.#passt = openPasst(this.#deps, this.#init)
+    const { address, mac } = this.#init
+    this.#passt = openPasst(this.#deps, { address, mac })
     this.#segment = withEgress(this.#segment, this.#passt, this.#init)
     if (this.#listeners) this.#passt.receive(...this.#listeners)
   }

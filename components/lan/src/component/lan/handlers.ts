@@ -8,6 +8,7 @@ import {
   UsageError,
 } from '@mycelium/component'
 import type { AbortOptions } from '@mycelium/interface'
+import { signalOnly } from '@mycelium/interface/arguments'
 import { FORMER_VMS_MAX, VMS_PREFIX } from '../../constants.ts'
 import {
   formatRange,
@@ -177,7 +178,7 @@ class LanCommands {
     const allocation = settingOf(plan) && (await this.#allocation(options))
     if (allocation === undefined) return {}
     const slot = usableSlot(plan, allocation)
-    const lease = slot ? await leases.read(leaseNameOf(slot), options) : undefined
+    const lease = slot ? await leases.read(leaseNameOf(slot), signalOnly(options)) : undefined
     const name = networkNameOf(membership.status().network?.name ?? '')
     const status = describeAddress(this.#deps, { plan, slot, lease })
     const lack = silenceNote(status.address, unansweredAt(this.#deps.directory, status.address))
@@ -193,7 +194,7 @@ class LanCommands {
     const plan = { ...stored, dhcpSlot }
     const slot = usableSlot(plan, (await allocationStore(this.#deps).read(key, options))?.value)
     if (slot === undefined) return {}
-    const lease = await this.#deps.leases.read(leaseNameOf(slot), options)
+    const lease = await this.#deps.leases.read(leaseNameOf(slot), signalOnly(options))
     const { address } = describeAddress(this.#deps, { plan, slot, lease }, VPN_ADDRESS)
     const vpnNote = silenceNote(address, unansweredAt(this.#deps.directory, address))
     return { vpnAddress: address, ...(vpnNote && { vpnNote }) }
@@ -412,7 +413,7 @@ class LanCommands {
         const definition = await vms.definitions.find(vm, options)
         return definition
           ? definition.id === id
-          : (await state.get(VMS_PREFIX + vm, options)) !== undefined
+          : (await state.get(VMS_PREFIX + vm, signalOnly(options))) !== undefined
       }),
     )
     return withoutDeleted(plan, (one) => lives[entries.indexOf(one)] === false)

@@ -1,6 +1,7 @@
 import { codeOf, NotReadyError } from '@mycelium/component'
 import { DHCP_UNANSWERED_MS, endOfDhcpLease } from '@mycelium/gateway'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
+import { signalOnly } from '@mycelium/interface/arguments'
 import { pause } from '@mycelium/interface/system'
 import { GATEWAY_SERVICE } from '../../constants.ts'
 import { DHCP_REMEDY } from '../../core/findings.ts'
@@ -100,7 +101,7 @@ export class Holders {
     const [slot, pool] = [slotOf(publication), poolOf(plan, publication)]
     if (slot === undefined || pool === undefined) return { ...known, able: [] }
     const lease = leaseNameOf(slot)
-    const { holder, record } = await leases.read(lease, options)
+    const { holder, record } = await leases.read(lease, signalOnly(options))
     const stored = statusCodec.decode(record, lease)
     const status = holder && stored
     const leased = stored?.dhcp?.lease

@@ -7,6 +7,7 @@ import {
 } from '@mycelium/component/records'
 import { createCrypto } from '@mycelium/identity'
 import type { AbortOptions, Mutation } from '@mycelium/interface'
+import { signalOnly } from '@mycelium/interface/arguments'
 import { type Mirror, readPrefix } from '@mycelium/interface/mirror'
 import { readRecord } from '@mycelium/spores'
 import * as z from 'zod'
@@ -130,11 +131,13 @@ export class SettingsStore {
   async history(options: AbortOptions) {
     const { state, network } = this.#deps
     const crypto = createCrypto()
-    return (await readPrefix(state, REVISIONS_PREFIX, options)).flatMap(({ key, value }) => {
-      const { writer, at, content } = readRecord(crypto, { network, key }, value)
-      const stored = revisions.decode(content, key)
-      const revision = Number(key.slice(REVISIONS_PREFIX.length))
-      return stored ? [{ ...stored, revision, at, author: { node: writer } }] : []
-    })
+    return (await readPrefix(state, REVISIONS_PREFIX, signalOnly(options))).flatMap(
+      ({ key, value }) => {
+        const { writer, at, content } = readRecord(crypto, { network, key }, value)
+        const stored = revisions.decode(content, key)
+        const revision = Number(key.slice(REVISIONS_PREFIX.length))
+        return stored ? [{ ...stored, revision, at, author: { node: writer } }] : []
+      },
+    )
   }
 }

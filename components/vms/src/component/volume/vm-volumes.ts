@@ -2,6 +2,7 @@ import { codeOf, ConflictError, NotReadyError } from '@mycelium/component'
 import { writeDiskContent } from '@mycelium/endophyte'
 import type { BootImage } from '@mycelium/images'
 import type { AbortOptions } from '@mycelium/interface'
+import { signalOnly } from '@mycelium/interface/arguments'
 import { ignoring } from '@mycelium/interface/errors'
 import { retry } from '@mycelium/interface/system'
 import type { FillDisk, Volumes, VolumeView } from '@mycelium/storage/component'
@@ -42,7 +43,7 @@ export class VmVolumes {
   /** Like {@link prepare}, but deletes the VM on failure, unless its guest may have run. */
   async prepareNew(vm: VmDefinition, options: AbortOptions): Promise<void> {
     try {
-      await this.prepare(vm, options)
+      await this.prepare(vm, signalOnly(options))
     } catch (error) {
       // If this fails too, the VM stays listed and its status says what to do.
       await this.#discard(vm).catch(() => {})

@@ -4,6 +4,7 @@ import { PassThrough } from 'node:stream'
 import { CallClient, EXIT_OK, UsageError } from '@mycelium/component'
 import { type CommandContext, pathsOf, renderTable } from '@mycelium/component/cli'
 import { type Caller, converse } from '@mycelium/component/conversation'
+import type { AbortOptions } from '@mycelium/interface'
 import { createRemoteDisk, renderSize } from '@mycelium/storage/component'
 import { renderMoment } from '../../core/moment.ts'
 import { openExt4 } from '../../ext4/file-tree.ts'
@@ -24,11 +25,12 @@ interface Opened {
 }
 
 export const listFiles: Action = async ([name = '', path], options, context) => {
+  const { signal } = context
   const result = await withFiles(name, options, context, async (tree, backup) => {
     const entries =
       path === undefined
-        ? await topLevelOf(tree, context)
-        : await tree.list(await locate(tree, path, context), context)
+        ? await topLevelOf(tree, { signal })
+        : await tree.list(await locate(tree, path, { signal }), { signal })
     return { backup, entries }
   })
   const rows = result.entries.map((one) => [
@@ -45,11 +47,12 @@ export const listFiles: Action = async ([name = '', path], options, context) => 
 
 export const restoreFile: Action = async ([name = ''], options, context) => {
   const { file = '', to = posix.basename(file).replace(/^\.{0,2}$/, name) } = options
+  const { signal } = context
   const result = await withFiles(name, options, context, async (tree, backup) => {
     return {
       backup,
       path: to,
-      ...(await tree.extract(await locate(tree, file, context), to, context)),
+      ...(await tree.extract(await locate(tree, file, { signal }), to, { signal })),
     }
   })
   const { fileCount, bytes, backup, skipped } = result
@@ -63,29 +66,29 @@ export const restoreFile: Action = async ([name = ''], options, context) => {
   return EXIT_OK
 }
 
-async function volumesOf(tree: FileTree, context: CommandContext): Promise<FileEntry[]> {
-  return (await tree.list(VOLUMES, context)).filter(({ kind }) => kind === 'directory')
+async function volumesOf(tree: FileTree, options: AbortOptions): Promise<FileEntry[]> {
+  return (await tree.list(VOLUMES, options)).filter(({ kind }) => kind === 'directory')
 }
 
-async function topLevelOf(tree: FileTree, context: CommandContext): Promise<FileEntry[]> {
+async function topLevelOf(tree: FileTree, options: AbortOptions): Promise<FileEntry[]> {
   const entryOf = async (path: string, name: string): Promise<FileEntry[]> =>
-    (await tree.list(posix.dirname(path), context))
+    (await tree.list(posix.dirname(path), options))
       .filter((one) => one.name === posix.basename(path))
       .map((one) => ({ ...one, name }))
   const hasOwn = (await entryOf(posix.dirname(ORIGINALS), '')).length > 0
   return [
     ...(await entryOf(PROJECT, '.')),
     ...(hasOwn ? await entryOf(ORIGINALS, COMPOSE) : []),
-    ...(await volumesOf(tree, context)),
+    ...(await volumesOf(tree, options)),
   ]
 }
 
 /** Maps `VOLUME/PATH` or `./PATH` to a path on the disk. A volume's project prefix is optional. */
-async function locate(tree: FileTree, path: string, context: CommandContext): Promise<string> {
+async function locate(tree: FileTree, path: string, options: AbortOptions): Promise<string> {
   const [first = '', ...rest] = path.split('/')
   if (first === '.') return posix.join(PROJECT, posix.join('/', ...rest))
   if (first === COMPOSE) return posix.join(ORIGINALS, posix.join('/', ...rest))
-  const names = (await volumesOf(tree, context)).map(({ name }) => name)
+  const names = (await volumesOf(tree, options)).map(({ name }) => name)
   const volume =
     names.find((one) => one === first) ?? names.find((one) => one.replace(/^[^_]*_/, '') === first)
   if (volume !== undefined) return posix.join(VOLUMES, volume, '_data', posix.join('/', ...rest))
@@ -114,10 +117,8 @@ async function withFiles<Result>(
       receive: () => responses,
       abort: () => responses.destroy(),
     })
-    return await work(
-      await openExt4(createRemoteDisk({ id: name, sizeBytes, call: client.call }), context),
-      backup,
-    )
+    const disk = createRemoteDisk({ id: name, sizeBytes, call: client.call })
+    return await work(await openExt4(disk, { signal: context.signal }), backup)
   }
   const onMessage = (message: unknown, caller: Caller): void => {
     if (message instanceof Uint8Array) return void responses.write({ bytes: message })

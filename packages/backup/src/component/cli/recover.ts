@@ -61,7 +61,8 @@ export const recover: Action = async ([text = ''], options, context, joinBridge)
       ? await joinBridge?.(address, { paths, tokenFile }, context)
       : undefined
   const way = tunnel && { restServer: tunnel.restServer, login: tunnel.login }
-  await using repository = await openRepository(access.url, { ...access, ...way, signal })
+  const { url, ...secrets } = access
+  await using repository = await openRepository(url, { ...secrets, ...way, signal })
   const backups = backupsUpTo((await repository.list({ signal })).backups, until, context)
   const last = backups.findLast(({ name }) => name === NETWORK_KEY)
   if (last === undefined)

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { NotReadyError } from '@mycelium/component'
 import { type BlockVolume, type KeyRange, keyRangeAfter, type RangePage } from '@mycelium/interface'
+import { signalOnly } from '@mycelium/interface/arguments'
 import { PROCESS_TABLE_PREFIX } from '@mycelium/processes/component'
 import { renderSize } from '@mycelium/storage/component'
 import { DAY_MS, nightlyPart, withoutFuture } from '../schedule.ts'
@@ -134,7 +135,9 @@ async function saveSubject(run: Run, subject: Subject): Promise<Saved> {
   try {
     await using disk = await snapshots.open(name, label, run)
     const ranges =
-      last?.snapshot === undefined ? undefined : await disk.changesSince(last.snapshot, run)
+      last?.snapshot === undefined
+        ? undefined
+        : await disk.changesSince(last.snapshot, signalOnly(run))
     const manifest = subject.kind === 'project' ? { ...subject, deployment: details } : subject
     const recheck = last && time - last.time > DAY_MS / 2 ? [rangeToCompare(disk, time)] : []
     const changed = last && ranges && { since: last.id, ranges: [...ranges, ...recheck] }

@@ -7,7 +7,7 @@ import { createRemoteDisk, performDiskRequest } from '@mycelium/storage/componen
 import { moveToBackground } from '@mycelium/interface/system'
 import { pruneRepository, repairRepository } from '../../maintenance.ts'
 import { createRepository, openRepository } from '../../repository.ts'
-import type { Progress, Repository, StoredBackup } from '../../types.ts'
+import type { Progress, PruneInit, Repository, StoredBackup } from '../../types.ts'
 import { socketPipe } from '../pipes.ts'
 import {
   type DaemonRequest,
@@ -45,7 +45,9 @@ export async function runWorker(ended: AbortSignal): Promise<void> {
 
 class Worker implements AsyncDisposable {
   readonly #daemon: CallClient
-  #opened: { readonly repository: Repository; readonly init: WorkerRequests['open'][0] } | undefined
+  #opened:
+    | { readonly repository: Repository; readonly url: string; readonly init: PruneInit }
+    | undefined
   /** The backup that was used last, since opening one reads the whole index. */
   #last:
     | { readonly id: string; readonly backup: Promise<StoredBackup>; disk?: BlockVolume }
@@ -56,12 +58,10 @@ class Worker implements AsyncDisposable {
   }
 
   readonly handlers: Handlers = {
-    open: async (init, signal) => {
-      const repository = await (init.create ? createRepository : openRepository)(init.url, {
-        ...init,
-        signal,
-      })
-      this.#opened = { repository, init }
+    open: async ({ url, create, cacheFolder, ...access }, signal) => {
+      const open = create ? createRepository : openRepository
+      const repository = await open(url, { ...access, signal })
+      this.#opened = { repository, url, init: { ...access, cacheFolder } }
     },
     list: (_, signal) => this.#repository.list({ signal }),
     describe: async ({ id }, signal) => {
@@ -87,9 +87,9 @@ class Worker implements AsyncDisposable {
     check: (parts, signal) => this.#repository.check({ ...parts, signal }),
     unlock: (init, signal) => this.#repository.removeStaleLocks({ ...init, signal }),
     prune: (limit, signal) =>
-      this.#runRestic((init) => pruneRepository(init.url, { ...init, ...limit, signal })),
+      this.#runRestic((url, init) => pruneRepository(url, { ...init, ...limit, signal })),
     repair: ({ packs }, signal) =>
-      this.#runRestic((init) => repairRepository(init.url, { ...init, packs, signal })),
+      this.#runRestic((url, init) => repairRepository(url, { ...init, packs, signal })),
   }
 
   async diskOf(id: string, signal: AbortSignal): Promise<BlockVolume> {
@@ -113,9 +113,9 @@ class Worker implements AsyncDisposable {
   }
 
   /** restic moves data to other packs, so a backup that was opened before is stale. */
-  #runRestic(work: (init: WorkerRequests['open'][0]) => Promise<void>): Promise<void> {
+  #runRestic(work: (url: string, init: PruneInit) => Promise<void>): Promise<void> {
     this.#last = undefined
-    return work(this.#opened!.init)
+    return work(this.#opened!.url, this.#opened!.init)
   }
 
   #remoteDisk(transfer: number, sizeBytes: number): BlockVolume {

@@ -13,6 +13,7 @@ import {
 } from '@mycelium/component/records'
 import { createCrypto } from '@mycelium/identity'
 import type { AbortOptions, KeyValue, Mutation } from '@mycelium/interface'
+import { signalOnly } from '@mycelium/interface/arguments'
 import type { Mirror } from '@mycelium/interface/mirror'
 import * as z from 'zod'
 import { MACHINES_PREFIX } from '../../constants.ts'
@@ -156,14 +157,14 @@ export class NameStore {
     options: AbortOptions,
   ): Promise<boolean> {
     const compare = unchanged.map(({ key, modRevision }) => ({ key, modRevision }))
-    return (await this.#deps.state.transact({ compare, success }, options)).succeeded
+    return (await this.#deps.state.transact({ compare, success }, signalOnly(options))).succeeded
   }
 
   async #read(key: string, options: AbortOptions): Promise<Read> {
     const { state, network } = this.#deps
     const open = (stored: KeyValue): Machine =>
       openRecord(CODEC, { crypto: this.#crypto, network }, stored).value
-    const stored = await state.get(key, options)
+    const stored = await state.get(key, signalOnly(options))
     return { key, modRevision: stored?.modRevision ?? 0n, value: stored && open(stored) }
   }
 

@@ -1,5 +1,6 @@
 import type { MemberPromotion, NodeContext, RunningComponent } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
+import { signalOnly } from '@mycelium/interface/arguments'
 import type { PrimaryState } from '../state/running.ts'
 import type { NODE_TYPE_COMMANDS } from './commands.ts'
 import { PeerRpc } from './peer-rpc.ts'
@@ -38,7 +39,7 @@ export async function createNodeTypes(
       'node.auto': promote('auto'),
       'node.type': async (input, options) => {
         const { changeType } = await import('./handlers.ts')
-        await changeType({ ...context, rpc }, input, options)
+        await changeType({ ...context, rpc }, input, signalOnly(options))
         return { node: input.node, nodeType: input.nodeType }
       },
     },

@@ -1,5 +1,6 @@
 import type { DrainHooks, Providing, SharedState, ShutdownHook } from '@mycelium/component'
 import type { NetworkId } from '@mycelium/identity'
+import { signalOnly } from '@mycelium/interface/arguments'
 import type { PrimaryStatus } from '../../primary/primary-status.ts'
 import type { Primary, WithKeySpaces } from '../../primary/primary-types.ts'
 import type { Registry } from '../../discovery/registry.ts'
@@ -40,12 +41,17 @@ function drainHooksOf({ hasDiskFault }: StateContext, primary: Primary): DrainHo
     beforeLeaving: async (departure, options) => {
       if (departure.scope !== 'network') return []
       const { voteDuties } = await import('./drain.ts')
-      return voteDuties(await primary.members(options), primary.status(), departure, hasDiskFault)
+      return voteDuties(
+        await primary.members(signalOnly(options)),
+        primary.status(),
+        departure,
+        hasDiskFault,
+      )
     },
     resume: async (departure, options) => {
       if (departure.scope !== 'network') return []
       const { voteWaits } = await import('./drain.ts')
-      return voteWaits(await primary.members(options), primary.status(), departure)
+      return voteWaits(await primary.members(signalOnly(options)), primary.status(), departure)
     },
     shutDown: async (step) => (await import('./drain.ts')).freeVote(primary.status(), step),
   }
@@ -83,7 +89,7 @@ export function createState(
     ...drainHooksOf(context, primary),
     placer: {
       forecast: async (options) =>
-        (await import('./forecast.ts')).forecastVotes(context, primary, options),
+        (await import('./forecast.ts')).forecastVotes(context, primary, signalOnly(options)),
     },
     checks: () => [checkOf(shownStatusOf(manager))],
     findings: ({ isPoll }) => {
@@ -109,13 +115,18 @@ export function createState(
         const { error } = primary.status()
         return error && describeFailure(error).message
       },
-      handOff: async (options) => void (await primary.members(options)),
+      handOff: async (options) => void (await primary.members(signalOnly(options))),
       announce: (description) => manager.announce(description),
       offer: (offers) => directory.offer(offers),
       nodes: () => manager.registry?.nodes ?? [],
       watch: (...watch) => manager.watch(...watch),
-      hasRecords: async (prefix, options) =>
-        (await primary.state.range({ prefix }, { ...options, limit: 1 })).items.length > 0,
+      hasRecords: async (prefix, options) => {
+        const { items } = await primary.state.range(
+          { prefix },
+          { ...signalOnly(options), limit: 1 },
+        )
+        return items.length > 0
+      },
     },
     [Symbol.asyncDispose]: async () => {
       await directory[Symbol.asyncDispose]()

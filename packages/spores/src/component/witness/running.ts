@@ -1,4 +1,5 @@
 import { ConflictError, type RunningComponent } from '@mycelium/component'
+import { signalOnly } from '@mycelium/interface/arguments'
 import type * as Changes from './handlers.ts'
 import type { PLACE_COMMANDS } from './commands.ts'
 import type { WitnessContext } from './context.ts'
@@ -30,14 +31,18 @@ export function createWitnesses(context: WitnessContext): RunningComponent<typeo
     handlers: {
       'place.add': async (input, options) => {
         const deps = { ...context, races: await races() }
-        const { id, ...proof } = await change(({ addWitness }) => addWitness(deps, input, options))
+        const { id, ...proof } = await change(({ addWitness }) =>
+          addWitness(deps, input, signalOnly(options)),
+        )
         const place = describeWitnesses(context).find((one) => one.id === id)
         if (place === undefined) throw new ConflictError('the witnesses were changed concurrently')
         return { place, ...proof }
       },
       'place.list': () => ({ places: describeWitnesses(context) }),
       'place.remove': async ({ place }, options) => ({
-        place: await change(({ removeWitness }) => removeWitness(context, place, options)),
+        place: await change(({ removeWitness }) =>
+          removeWitness(context, place, signalOnly(options)),
+        ),
       }),
     },
     status: () => {

@@ -268,10 +268,11 @@ export class Handlers implements Volumes {
     if ((options.resume ?? record.continuity) !== record.continuity)
       throw new StorageWritesLostError(name)
     const key = openVolumeKey(this.#deps, volume)
+    const { ttlMs: _ttlMs, wait: _wait, ...how } = options
     const acquire = (until: AbortSignal) => holders.acquire(volume, options, until)
     const open = async (lease: FencingLease, until: AbortSignal): Promise<UsedVolume> => {
       await refuseRewriting(this.#deps, volume, until)
-      const opening = { ...options, ...(key && { key }), signal: until }
+      const opening = { ...how, ...(key && { key }), signal: until }
       return { ...(await engine.attach(volume.id, lease, opening)), lease }
     }
     return await afterRollback(this.#deps, volume, { wait: options.wait === true, signal }, () =>

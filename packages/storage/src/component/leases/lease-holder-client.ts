@@ -58,12 +58,15 @@ export class LeaseHolderClient {
    */
   async acquire(
     volume: VolumeDefinition,
-    { wait = false, ...options }: AttachOptions,
+    { wait = false, ttlMs }: AttachOptions,
     given: AbortSignal,
   ): Promise<FencingLease> {
     const over = new AbortController()
     const signal = AbortSignal.any([given, over.signal])
-    const acquiring = this.#deps.engine.acquire(volume.id, { ...options, signal })
+    const acquiring = this.#deps.engine.acquire(volume.id, {
+      ...(ttlMs !== undefined && { ttlMs }),
+      signal,
+    })
     const askToYield = async (): Promise<void> => {
       for (
         const since = this.#deps.clock.now();
