@@ -64,9 +64,9 @@ const EXPORT_GETTER =
   /^Object\.defineProperty\(exports, (\S+), \{\s+enumerable:[^}]+return (\S+);\s+\}\s+\}\);$/gm
 
 /**
- * Exports constants and functions by assignment. Only a variable needs the getter that Rolldown
- * writes, and getters would be a tenth of the code that a command loads. They follow all mapped
- * code, so the source map stays valid.
+ * Exports constants, functions and classes by assignment. Only a variable needs the getter that
+ * Rolldown writes, and getters would be a tenth of the code that a command loads. They follow all
+ * mapped code, so the source map stays valid.
  */
 const withPlainExports: Plugin = {
   name: 'with-plain-exports',
@@ -74,8 +74,11 @@ const withPlainExports: Plugin = {
     const fixed = new Set(
       parseSync(fileName, code).program.body.flatMap((node) => {
         if (node.type === 'FunctionDeclaration') return node.id?.name ?? []
-        if (node.type !== 'VariableDeclaration' || node.kind !== 'const') return []
-        return node.declarations.flatMap(({ id }) => (id.type === 'Identifier' ? id.name : []))
+        if (node.type !== 'VariableDeclaration') return []
+        // Rolldown writes the declaration of a class as `var Name = class`.
+        return node.declarations
+          .filter(({ init }) => node.kind === 'const' || init?.type === 'ClassExpression')
+          .flatMap(({ id }) => (id.type === 'Identifier' ? id.name : []))
       }),
     )
     const plain = (getter: string, key: string, name: string): string =>
