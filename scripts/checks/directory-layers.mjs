@@ -145,7 +145,16 @@ export const directoryLayers = {
   'packages/storage/src/component': [
     ['commands', 'findings', 'paths', 'settings', 'sizes'],
     ['definitions/', 'mount/'],
-    ['engines/', 'health/', 'channel-pool', 'peer-rpc', 'snapshot-types', 'store', 'volumes'],
+    [
+      'engines/',
+      'health/',
+      'channel-pool',
+      'flush-mounts',
+      'peer-rpc',
+      'snapshot-types',
+      'store',
+      'volumes',
+    ],
     ['leases/'],
     ['peers/'],
     ['deps', 'describe', 'preconditions', 'reconciler'],

@@ -187,7 +187,7 @@ function shutdownHookOf(lazy: LazyManager): ShutdownHook {
       // Without a majority a volume takes no writes, and a flush of its mount would only hang.
       if (!lazy.isWanted || !hasMajority) return done
       if (scope === 'machine' && phase === 'flush') {
-        const { flushMounts } = await import('./mount/flush-mounts.ts')
+        const { flushMounts } = await import('./flush-mounts.ts')
         await flushMounts(options.signal ?? new AbortController().signal)
       }
       if (scope === 'machine' || phase !== 'flush') return done

@@ -10,7 +10,7 @@ import type { ReplicatedVolume } from '../../owner/replicated-volume.ts'
 import type { PeerResponse, VolumeJob } from '../peer-rpc.ts'
 import type { VolumeDefinition } from '../definitions/definition.ts'
 import { LeasedVolume, type LeasedVolumeInit } from './leased-volume.ts'
-import { flushMounts } from '../mount/flush-mounts.ts'
+import { flushMounts } from '../flush-mounts.ts'
 
 /** The lease TTL for maintenance, which is how long a user waits if the maintaining node fails. */
 export const MAINTENANCE_TTL_MS = 4_000

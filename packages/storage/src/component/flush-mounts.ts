@@ -1,8 +1,8 @@
 /** Writes the caches of mounted volumes back, so that a snapshot has the files just written. */
 import { unlessAborted } from '@mycelium/interface/system'
-import { mounts } from './kernel.ts'
-import { isOfVolumeMount } from './mount-files.ts'
-import { run } from './programs.ts'
+import { mounts } from './mount/kernel.ts'
+import { isOfVolumeMount } from './mount/mount-files.ts'
+import { run } from './mount/programs.ts'
 
 const FLUSH_MS_MAX = 30_000
 
