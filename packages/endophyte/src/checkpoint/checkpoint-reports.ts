@@ -16,7 +16,7 @@ export interface CheckpointReportsDeps {
 /** A checkpoint that all in-sync standbys have acknowledged. */
 export type CheckpointArrival = Pick<Checkpoint, 'name' | 'dirtyPages'> & Acknowledgement
 
-/** Works out what each checkpoint has cost, for the budget, the statistics and the `epoch` event. */
+/** Works out what each checkpoint has cost, for the budget, `stats` and the `epoch` event. */
 export class CheckpointReports {
   /** The bytes of memory messages that packing has kept off the links. */
   savedBytes = 0

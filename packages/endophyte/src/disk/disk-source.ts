@@ -21,9 +21,7 @@ const ROUNDS_MAX = 8
 /** Fewer writes wait for their checkpoint, where they need no message of their own. */
 const AHEAD_BYTES_MIN = 256 * 1_024
 
-/**
- * The sending side of disk replication: lets standbys join, and sends them each checkpoint's writes.
- */
+/** The sending side of disk replication: admits standbys, and sends each checkpoint's writes. */
 export class DiskSource {
   /** Is called after each capture. */
   onCapture: (() => void) | undefined

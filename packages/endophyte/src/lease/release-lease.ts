@@ -12,7 +12,7 @@ export async function releaseLease(lease: FencingLease, clock: Clock): Promise<v
   await withTimeout(limit, (signal) => lease.release({ signal })).catch(() => {})
 }
 
-/** Transfers `lease` to the holder `to`. Like {@link releaseLease}, it is bounded and never rejects. */
+/** Transfers `lease` to `to`. Like {@link releaseLease}, it is bounded and never rejects. */
 export async function transferLease(lease: FencingLease, to: NodeId, clock: Clock): Promise<void> {
   const limit = { clock, ms: RELEASE_MS_MAX }
   await withTimeout(limit, (signal) => lease.transfer(to, { signal })).catch(() => {})

@@ -90,7 +90,9 @@ export function describeVolume(
     })),
   }
   const condition = record?.clients && ceph.conditionOf(id)
-  const [state, said] = condition ? [condition.state, condition] : judge(facts, checked, drainOf)
+  const [state, said] = condition
+    ? [condition.state, condition]
+    : describeState(facts, checked, drainOf)
   const advised = advisedOf(said)
   if (record === undefined || state === 'unavailable') return { ...facts, state, ...advised }
   if (isFilling) {
@@ -146,7 +148,7 @@ export function describeMove(
   )
 }
 
-function judge(
+function describeState(
   facts: Facts,
   record: CheckedRecord | undefined,
   drainOf: DrainOf,

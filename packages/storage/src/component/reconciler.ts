@@ -202,7 +202,7 @@ export class Reconciler {
     // Without another replica, files that are deleted but still open hold the only data.
     const isSource = (copy: CheckedCopy): boolean => isInSync(copy) && copy.presence === 'present'
     if (!copies.some(isSource)) return
-    // All replicas may have been deleted together, so the last findings are not enough.
+    // All replicas may have been deleted together, so the last results are not enough.
     await replicas.check(recorded, signal)
     if (replicas.checked(recorded).copies.some(isSource))
       await unlessAborted(engine.discardBrokenCopy(recorded.id, { signal }), signal)
@@ -222,7 +222,7 @@ export class Reconciler {
   async #reconcile(signal: AbortSignal): Promise<void> {
     const { self, clock, members } = this.#deps
     this.#isIdle = false
-    if (!this.#isMonitoring) return await this.#follow(signal)
+    if (!this.#isMonitoring) return await this.#reconcileUnmonitored(signal)
     const isAtRest =
       this.#job === undefined &&
       !this.#isOutdated &&
@@ -262,7 +262,7 @@ export class Reconciler {
   }
 
   /** Runs a pass on a node that does not monitor the volume. */
-  async #follow(signal: AbortSignal): Promise<void> {
+  async #reconcileUnmonitored(signal: AbortSignal): Promise<void> {
     const { clock } = this.#deps
     this.#job?.end.abort()
     if (clock.now() - this.#readAt < UNMONITORED_MS) return
@@ -304,7 +304,7 @@ export class Reconciler {
     const situation = { wish, record, overdue, isScrubDue, nodes: replicaNodes }
     const planWith = (others: readonly KnownNode[]): Maintenance | undefined =>
       planVolume(
-        { ...situation, nodes: members.judge(this.volume, [...replicaNodes, ...others]) },
+        { ...situation, nodes: members.checkRules(this.volume, [...replicaNodes, ...others]) },
         members.trust,
       )
     if (!isShortOfNodes(situation, members.trust)) return planWith([])
@@ -320,7 +320,7 @@ export class Reconciler {
         ({ node }) => isNew(node) && members.isReached(node) && this.#job?.plan.includes(node),
       )
     if (this.#measured === undefined || (!isBegun && clock.now() - this.#measured.at >= AGAIN_MS)) {
-      const asked = orderToMeasure(wish, members.judge(this.volume, others), random).slice(
+      const asked = orderToMeasure(wish, members.checkRules(this.volume, others), random).slice(
         0,
         MEASURED_MAX,
       )

@@ -165,7 +165,7 @@ export class VolumeManager implements AsyncDisposable {
     const passes = [
       () => rpc.serve(signal),
       () => guarded.review(),
-      () => this.#follow(config),
+      () => this.#updateReconcilers(config),
       () => this.#sweeper.sweep(isKept, signal),
       () => unlessAborted(this.#probe.poll(), signal),
       async () => void (await this.#local.inventory()),
@@ -283,7 +283,7 @@ export class VolumeManager implements AsyncDisposable {
     await definitions[Symbol.asyncDispose]()
   }
 
-  async #follow(config: VolumesConfig): Promise<void> {
+  async #updateReconcilers(config: VolumesConfig): Promise<void> {
     const { all } = this.#deps.definitions
     const before = this.#fingerprint
     this.#fingerprint = this.#deps.members.fingerprint

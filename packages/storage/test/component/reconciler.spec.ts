@@ -122,7 +122,7 @@ class Scene implements AsyncDisposable {
       measure: async (nodes: object[]) => nodes,
       drainOf: () => undefined,
       outdatedFor: () => [],
-      judge: (_: unknown, nodes: object[]) => nodes,
+      checkRules: (_: unknown, nodes: object[]) => nodes,
       wishOf: ({ copies, dataClass, on }: VolumeDefinition) => ({ copies, dataClass, prefer: on }),
     }
   }

@@ -1,4 +1,4 @@
-/** The description of a guest's virtual machine, and its limits. `qemu-command.ts` renders it. */
+/** The description of a guest's virtual machine, and its limits. */
 import type { Firmware } from './firmware.ts'
 
 export type QemuArchitecture = 'x86_64' | 'aarch64'

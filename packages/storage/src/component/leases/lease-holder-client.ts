@@ -1,5 +1,5 @@
 import { codeOf, ConflictError, NotReadyError } from '@mycelium/component'
-import type { Clock, FencingLease, FencingLeases, LeaseView, NodeId } from '@mycelium/interface'
+import type { Clock, FencingLease, FencingLeases, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import type { VolumeEngine } from '../../volume-engine.ts'
 import { leaseNameOf } from '../../leases/volume-leases.ts'
@@ -22,12 +22,6 @@ export interface LeaseState {
   readonly version: bigint
 }
 
-export const leaseStateOf = ({ record, holder, version }: LeaseView): LeaseState => ({
-  version,
-  record: record.length === 0 ? undefined : decodeRecord(record),
-  holder,
-})
-
 interface LeaseHolderClientDeps {
   readonly self: NodeId
   readonly clock: Clock
@@ -49,7 +43,8 @@ export class LeaseHolderClient {
   }
 
   async leaseState(id: string, signal: AbortSignal): Promise<LeaseState> {
-    return leaseStateOf(await this.#deps.leases.read(leaseNameOf(id), { signal }))
+    const { record, holder, version } = await this.#deps.leases.read(leaseNameOf(id), { signal })
+    return { version, record: record.length === 0 ? undefined : decodeRecord(record), holder }
   }
 
   /**

@@ -152,7 +152,7 @@ export class Members {
   }
 
   /** Adds to each node what the volume's rules say of it. */
-  judge(volume: VolumeDefinition, nodes: readonly KnownNode[]): KnownNode[] {
+  checkRules(volume: VolumeDefinition, nodes: readonly KnownNode[]): KnownNode[] {
     const { labels } = this
     const outdated = this.outdatedFor(volume)
     return nodes.map((one) => ({

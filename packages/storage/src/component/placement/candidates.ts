@@ -21,7 +21,7 @@ export interface CandidatesDeps {
   readonly random: Random
   readonly members: Pick<Members, 'all' | 'describe' | 'measure' | 'trust'>
   /** Adds to each node what the volume's rules say of it. */
-  readonly judge?: (nodes: KnownNode[]) => KnownNode[]
+  readonly checkRules?: (nodes: KnownNode[]) => KnownNode[]
 }
 
 /**
@@ -29,12 +29,12 @@ export interface CandidatesDeps {
  * as it needs, {@link MEASURED_MAX} at a time.
  */
 export async function findCandidates(
-  { clock, random, members, judge = (nodes) => nodes }: CandidatesDeps,
+  { clock, random, members, checkRules = (nodes) => nodes }: CandidatesDeps,
   wish: PlacementWish & { readonly copies: number },
   signal: AbortSignal,
 ): Promise<KnownNode[]> {
   // The order is drawn once, so that the same nodes are asked again while their engines start.
-  const all = judge(members.describe(members.all))
+  const all = checkRules(members.describe(members.all))
   const order = orderToMeasure(wish, all, random).map(({ node }) => node)
   const heard = new Map<NodeId, KnownNode>()
   const unheard = (): KnownNode[] =>
@@ -46,7 +46,7 @@ export async function findCandidates(
     for (const one of await members.measure(unheard().slice(0, MEASURED_MAX), signal)) {
       heard.set(one.node, one)
     }
-    const candidates = judge([...heard.values()]).filter(({ takesCopies }) => takesCopies)
+    const candidates = checkRules([...heard.values()]).filter(({ takesCopies }) => takesCopies)
     const isEnough =
       heard.size >= MEASURED_MAX && chooseFit(wish, candidates, members.trust).length >= wish.copies
     if (isEnough || unheard().length === 0 || clock.now() >= until) return candidates

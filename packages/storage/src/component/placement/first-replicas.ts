@@ -19,8 +19,8 @@ export async function placeFirstReplicas(
   const { members } = deps
   const { dataClass, rules } = volume
   const wish = { ...members.wishOf(volume), sizeBytes }
-  const judge = (nodes: KnownNode[]): KnownNode[] => members.judge(volume, nodes)
-  const candidates = await findCandidates({ ...deps, judge }, wish, signal)
+  const checkRules = (nodes: KnownNode[]): KnownNode[] => members.checkRules(volume, nodes)
+  const candidates = await findCandidates({ ...deps, checkRules }, wish, signal)
   const nodes = chooseFit(wish, candidates, members.trust)
   if (nodes.length >= needed) return nodes
   const meeting = candidates.filter(({ unmet }) => unmet === undefined)

@@ -47,7 +47,7 @@ export async function surveyVolumes(
       definition,
       record,
       wish: members.wishOf(definition),
-      nodes: members.judge(definition, [...holding, ...others]),
+      nodes: members.checkRules(definition, [...holding, ...others]),
       writtenBytes: Math.ceil(share * record.sizeBytes),
       isOwned: belongsTo !== undefined,
       isChanging: Boolean(isFilling ?? rollback ?? definition.move) || own.some(members.drainOf),
