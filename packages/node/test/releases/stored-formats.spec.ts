@@ -72,7 +72,8 @@ const COUNTED = {
 const UNNUMBERED = { 'vm-cold-ceiling': 1, 'vm-cpu': 1 }
 /** These number protocols, caches that are rebuilt, and files that no daemon reads. */
 const NOT_STORED = [
-  /wire\.ts$|^(ram|rhizomorph)\/|^endophyte\/src\/(guard|core\/migration-stream)\.ts$/,
+  /wire\.ts$|^(ram|rhizomorph)\//,
+  /^endophyte\/src\/(machine\/guard|core\/qemu\/migration-stream)\.ts$/,
   /^images\/src\/(compose|guest)\//,
   /^spores\/src\/core\/extensions\//,
   /^identity\/src\/backup\.ts$/,
