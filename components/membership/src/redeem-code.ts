@@ -1,13 +1,8 @@
 /** The joiner's side of a join code: it finds the issuer and gets a token from it. */
 import { EventEmitter, on } from 'node:events'
 import { isIPv6 } from 'node:net'
-import { NotReadyError, UsageError } from '@mycelium/component'
-import {
-  type CommandContext,
-  localNodeOf,
-  type NodeOptions,
-  pathsOf,
-} from '@mycelium/component/cli'
+import { clientOf, NODE_COMMANDS, NotReadyError, UsageError } from '@mycelium/component'
+import { type ActionContext, localNodeOf } from '@mycelium/component/cli'
 import { DEFAULT_PORTS } from '@mycelium/component/core'
 import { dialProtocol, isLoopbackOnly, type LanAnswer, startLanDiscovery } from '@mycelium/fabric'
 import {
@@ -22,7 +17,6 @@ import {
   redeemJoinCode,
 } from '@mycelium/identity'
 import { messageOf } from '@mycelium/interface/errors'
-import { runCommand } from './component/cli/run-command.ts'
 import { mdnsNameOf } from './join-codes.ts'
 
 /** How long the LAN is searched. It covers four queries, for Wi-Fi that loses multicast. */
@@ -46,16 +40,16 @@ type Endpoint = Pick<LanAnswer, 'host' | 'port'>
  */
 export async function tokenForCode(
   text: string,
-  { at, ...options }: NodeOptions & { readonly at?: string },
-  context: CommandContext,
+  at: string | undefined,
+  context: ActionContext,
 ): Promise<string> {
   const { signal } = context
   const code = parseJoinCode(text)
   const endpoint = at === undefined ? undefined : parseEndpoint(at)
-  const { network } = await runCommand('identity.show', {}, options, context)
+  const { network } = await clientOf(NODE_COMMANDS)('identity.show', {}, context)
   if (network !== undefined) throw new MemberAlreadyError(network as NetworkId)
   if (endpoint) return await redeemAt(code, endpoint, signal)
-  const { listen } = await (await localNodeOf(context)).configOf(pathsOf(options))
+  const { listen } = await (await localNodeOf(context)).configOf(context.paths)
   if (isLoopbackOnly(listen)) {
     throw new UsageError('this node listens only on loopback, so it does not use mDNS: give --at')
   }

@@ -1,6 +1,7 @@
 /** The commands with which a node creates, joins and leaves a network, and keeps its identity. */
 import { globSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { pathsOf } from '@mycelium/component/cli'
 import type { LanAnswer } from '@mycelium/fabric'
 import { parseJoinCode } from '@mycelium/identity'
 import { expect, it } from 'vitest'
@@ -36,12 +37,10 @@ it('admits a machine with a code, which works only once', async () => {
   const [founder, other, late] = [await createFounder(), new Machine(), new Machine()]
   const at = `127.0.0.1:${await founder.start()}`
   const code = await founder.say('code create --type light')
-  const redeem = async (machine: Machine, where: { at?: string }) =>
-    await tokenForCode(
-      code,
-      { ...machine.options, ...where },
-      (await machine.createContext()).context,
-    )
+  const redeem = async (machine: Machine, where: { at?: string }) => {
+    const { context } = await machine.createContext()
+    return await tokenForCode(code, where.at, { ...context, paths: pathsOf(machine.options) })
+  }
   await expect(redeem(other, {})).rejects.toThrow('give --at')
   await expect(redeem(other, { at: 'a b' })).rejects.toThrow('HOST or HOST:PORT')
   const token = await redeem(other, { at })

@@ -1,4 +1,10 @@
 /** The building blocks for a component's command-line interface. */
+export {
+  type ActionContext,
+  type CommandAction,
+  commandAction,
+  lazyActions,
+} from './cli/actions.ts'
 export { readBounded } from './machine/bounded-file.ts'
 export { checkArgument } from './cli/checked-argument.ts'
 export type {
@@ -41,6 +47,7 @@ export {
   type PlainArgument,
   type PlainCommand,
   plainCommands,
+  type PlainInput,
   type PlainLines,
   type PlainOption,
   type PlainTable,

@@ -1,9 +1,8 @@
 /** Implements the commands for the network's CA. */
 import { type ResultOf, UsageError } from '@mycelium/component'
-import { confirm } from '@mycelium/component/cli'
+import { type CommandAction, confirm, type PlainLines } from '@mycelium/component/cli'
 import { toDo } from '@mycelium/interface/errors'
-import { type Action, runCommand } from './client.ts'
-import type { Commands } from './commands.ts'
+import { type Commands, runCommand } from './commands.ts'
 
 const CONSEQUENCES = [
   "Replacing the network's CA has these effects:",
@@ -14,19 +13,21 @@ const CONSEQUENCES = [
   '  Devices trust the old CA until you remove it from them.',
 ]
 
-export const showCa: Action<{ readonly pem?: boolean }> = async (options, context) => {
-  const ca = await runCommand('ca.show', {}, options, context)
-  if (options.pem) return [ca, ca.certificate.trim().split('\n')]
+export const showCa: CommandAction<{ readonly pem?: boolean }> = async (options, context) => {
+  const ca = await runCommand('ca.show', {}, context)
+  if (options.pem)
+    return context.result('mycelium.ca.show/1', ca, () => ca.certificate.trim().split('\n'))
   const limits = ca.hasIntermediate
     ? 'It can vouch only for private addresses and for names in .local and .internal.'
     : 'Some clients let it vouch for any site. To get one that cannot: mycelium ca replace'
   const hint = 'To save its certificate: mycelium ca --pem > ca.crt'
-  return [ca, [ca.name, `SHA-256 ${ca.fingerprint}`, context.typed(limits), context.typed(hint)]]
+  const lines = [ca.name, `SHA-256 ${ca.fingerprint}`, context.typed(limits), context.typed(hint)]
+  context.result('mycelium.ca.show/1', ca, () => lines)
 }
 
-export const replaceCa: Action<{ readonly yes?: boolean }> = async (options, context) => {
+export const replaceCa: CommandAction<{ readonly yes?: boolean }> = async (options, context) => {
   // This fails before the question if there is nothing to replace.
-  const former = await runCommand('ca.show', {}, options, context)
+  const former = await runCommand('ca.show', {}, context)
   for (const line of CONSEQUENCES) context.progress(line)
   if (!options.yes) {
     if (!(context.isLive && process.stdin.isTTY))
@@ -34,7 +35,7 @@ export const replaceCa: Action<{ readonly yes?: boolean }> = async (options, con
     if (!(await confirm('Replace it?', context, { isRisky: true })))
       throw new UsageError('nothing was replaced')
   }
-  const ca = await runCommand('ca.replace', {}, options, context)
+  const ca = await runCommand('ca.replace', {}, context)
   const steps = [
     `On each device that has installed "${former.name}", remove it.`,
     'Install the new CA in its place: mycelium ca --pem > ca.crt',
@@ -42,13 +43,13 @@ export const replaceCa: Action<{ readonly yes?: boolean }> = async (options, con
     ...renewalSteps(ca),
   ]
   const done = toDo(`The CA is now "${ca.name}", with the SHA-256 ${ca.fingerprint}`, '').trimEnd()
-  return [ca, [done, ...steps.map((step) => `  ${context.typed(step)}`)]]
+  const lines = [done, ...steps.map((step) => `  ${context.typed(step)}`)]
+  context.result('mycelium.ca.replace/1', ca, () => lines)
 }
 
-export const listRenewals: Action<object> = async (options, context) => {
-  const renewals = await runCommand('ca.renewals', {}, options, context)
-  const steps = renewalSteps(renewals).map((step) => context.typed(step))
-  return [renewals, steps.length > 0 ? steps : ['Nothing is left to renew.']]
+export const renewalLines: PlainLines<Commands['ca.renewals']> = (renewals, typed) => {
+  const steps = renewalSteps(renewals).map((step) => typed(step))
+  return steps.length > 0 ? steps : ['Nothing is left to renew.']
 }
 
 function renewalSteps({ people, keys }: ResultOf<Commands['ca.renewals']>): string[] {

@@ -14,21 +14,25 @@ import {
   writeStateFile,
 } from '@mycelium/component'
 import {
+  type ActionContext,
   checkArgument,
+  type CommandAction,
   contextFolderOf,
   contextsFolderOf,
   CURRENT_CONTEXT_FILE,
   currentContext,
   findNode,
   type NodeOptions,
+  pathsOf,
   readToken,
   renderTable,
 } from '@mycelium/component/cli'
 import { ignoring } from '@mycelium/interface/errors'
-import { type Action, type Named, runCommand } from './client.ts'
+import { runCommand } from './commands.ts'
 import { decodeToken } from './tokens.ts'
 
-export interface LoginOptions extends Partial<Named> {
+interface LoginOptions {
+  readonly name?: string
   readonly tokenFile?: string
   readonly address?: readonly string[]
 }
@@ -36,7 +40,7 @@ export interface LoginOptions extends Partial<Named> {
 const currentFileOf = (options: NodeOptions): string =>
   join(contextsFolderOf(options), CURRENT_CONTEXT_FILE)
 
-export const login: Action<LoginOptions> = async (options, context) => {
+export const login: CommandAction<LoginOptions> = async (options, context) => {
   const { element } = loginSchema.unwrap().shape.addresses
   const more = (options.address ?? []).map((address) => checkArgument(address, element))
   const source = { what: 'token', flag: '--token-file', file: options.tokenFile }
@@ -55,52 +59,64 @@ export const login: Action<LoginOptions> = async (options, context) => {
       join(folder, 'login.json'),
       JSON.stringify({ ...token, addresses, secret } satisfies Login),
     )
+  const remote = { paths: pathsOf({ loginContext: name }), signal: context.signal }
   const { secret, ...holder } = await save(token.secret)
     .then(() => saveGivenAddresses(folder, more.slice(0, ADDRESSES_MAX)))
-    .then(() => runCommand('access.login', {}, { loginContext: name }, context))
+    .then(() => runCommand('access.login', {}, remote))
     .catch(async (error: unknown) => {
       await rm(folder, { recursive: true })
       throw error
     })
   if (secret !== undefined) await save(secret)
-  const [, lines] = await use({ name }, context)
+  const chosen = await choose(name, {}, context)
   const line = `You are ${holder.name} in ${token.network}: ${holder.grants.join(', ')}.`
-  return [{ ...holder, context: name }, [line, ...lines]]
+  context.result('mycelium.access.login/1', { ...holder, context: name }, () => [line, chosen])
 }
 
-export const logout: Action = async (options, context) => {
+export const logout: CommandAction = async (options, context) => {
   const { loginContext: name } = options
   if (name === undefined) throw new UsageError('no context is in use: give --context')
-  const ended = await runCommand('access.logout', {}, options, context).catch((error: unknown) => {
+  const ended = await runCommand('access.logout', {}, context).catch((error: unknown) => {
     // A key that is refused has been revoked already.
     if (codeOf(error) !== 'ERR_NODE_FORBIDDEN') throw error
   })
   if (ended?.delegations)
     context.note(`These delegations have ended: ${ended.delegations.join(', ')}.`)
-  return await remove({ ...options, name }, context)
+  const line = await forget(name, options)
+  context.result('mycelium.access.logout/1', { name }, () => [line])
 }
 
-export const use: Action<Named> = async ({ name, ...options }, context) => {
+export const use: CommandAction = async (options, context, [name = '']) => {
+  const line = await choose(name, options, context)
+  context.result('mycelium.context.use/1', { name }, () => [line])
+}
+
+export const remove: CommandAction = async (options, context, [name = '']) => {
+  const line = await forget(name, options)
+  context.result('mycelium.context.remove/1', { name }, () => [line])
+}
+
+/** Makes a context the current one. Returns a line that says where commands go now. */
+async function choose(name: string, options: NodeOptions, context: ActionContext): Promise<string> {
   await readContext(contextFolderOf(options, name))
   await writeStateFile(currentFileOf(options), name)
   // It rejects if several dev networks run, and these take precedence too.
   const found = await findNode<NodeOptions>(options, context).catch(() => undefined)
-  const line =
-    found?.loginContext === name
-      ? `Commands now use the context ${name}.`
-      : `Commands here go to another node or context, unless you give --context ${name}.`
-  return [{ name }, [line]]
+  return found?.loginContext === name
+    ? `Commands now use the context ${name}.`
+    : `Commands here go to another node or context, unless you give --context ${name}.`
 }
 
-export const remove: Action<Named> = async ({ name, ...options }) => {
+/** Removes a context. Returns a line that says so. */
+async function forget(name: string, options: NodeOptions): Promise<string> {
   const folder = contextFolderOf(options, name)
   if (!(await namesOf(options)).includes(name)) throw new UsageError(`there is no context ${name}`)
   if ((await currentContext(options)) === name) await rm(currentFileOf(options))
   await rm(folder, { recursive: true })
-  return [{ name }, [`The context ${name} is removed.`]]
+  return `The context ${name} is removed.`
 }
 
-export const list: Action = async (options, { typed }) => {
+export const list: CommandAction = async (options, { result, typed }) => {
   const current = await currentContext(options)
   const reading = (await namesOf(options)).map(async (name) => {
     const folder = contextFolderOf(options, name)
@@ -114,7 +130,8 @@ export const list: Action = async (options, { typed }) => {
     network,
   ])
   const none = [typed('There are no contexts. To add one: mycelium login')]
-  return [{ contexts }, rows.length === 0 ? none : renderTable(['CONTEXT', 'NETWORK'], rows)]
+  const lines = rows.length === 0 ? none : renderTable(['CONTEXT', 'NETWORK'], rows)
+  result('mycelium.context.list/1', { contexts }, () => lines)
 }
 
 async function namesOf(options: NodeOptions): Promise<string[]> {

@@ -1,4 +1,4 @@
-import { EXIT_OK, type ResultOf } from '@mycelium/component'
+import type { ResultOf } from '@mycelium/component'
 import {
   type Act,
   type AddCommand,
@@ -6,6 +6,7 @@ import {
   addNodeOptions,
   duration,
   integer,
+  lazyActions,
   mebibytes,
   plainCommands,
   repeated,
@@ -13,12 +14,11 @@ import {
 } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import { KEY_SECONDS_MAX } from '../constants.ts'
-import type { ACTIONS } from './cli-actions.ts'
-import type { Named } from './client.ts'
 import { ACCESS_COMMANDS, type Commands } from './commands.ts'
 
 type Revoked = ResultOf<Commands['key.remove']>
 type Limit = number | 'none'
+type Named = { readonly name: string }
 
 interface Limits extends Named {
   readonly memory?: Limit
@@ -30,15 +30,16 @@ interface Limits extends Named {
 
 /** Adds the commands for logins, people, keys, namespaces and the CA. */
 export const addAccess: AddCommand = (program, act) => {
-  const add = (group: Command, name: keyof Commands & keyof typeof ACTIONS): Command => {
-    const [noun, verb = ''] = name.split('.')
-    const command = verb === 'show' ? addDefaultCommand(group, verb) : group.command(verb)
-    if (noun === 'person' || noun === 'key') command.argument('<name>', `name of the ${noun}`)
-    return withAction(addNodeOptions(command.description(ACCESS_COMMANDS[name].summary)), act, name)
+  const issue = lazyActions(act, () => import('./cli-actions.ts'))
+  const addIssuing = (group: Command, verb: Parameters<typeof issue>[0]): Command => {
+    const name = verb === 'create' ? 'key.create' : (`person.${verb}` as const)
+    const command = group.command(verb).description(ACCESS_COMMANDS[name].summary)
+    return addNodeOptions(command.argument('<name>', `name of the ${group.name()}`)).action(
+      issue(verb),
+    )
   }
   const addPlain = (group: Command) => plainCommands(group, act, ACCESS_COMMANDS)
   addContexts(program, act)
-  add(program, 'access.logout')
   addPlain(program)('access.whoami', {
     lines: ({ name, grants }) => [`${name}: ${grants.join(', ') || 'no grants'}`],
   })
@@ -50,8 +51,8 @@ export const addAccess: AddCommand = (program, act) => {
       rows: ({ people }) => people.map(({ name, grants }) => [name, grants.join(', ')]),
     },
   })
-  withGrants(add(person, 'person.add'))
-  add(person, 'person.invite')
+  withGrants(addIssuing(person, 'add'))
+  addIssuing(person, 'invite')
   const input = ({ name, grant }: Named & { grant: string[] }) => ({ name, grants: grant })
   withGrants(addPlain(person)('person.set', { ...changing('person', 'changed'), input }))
   addPlain(person)('person.remove', changing('person', 'removed'))
@@ -67,17 +68,28 @@ export const addAccess: AddCommand = (program, act) => {
         }),
     },
   })
-  withGrants(add(key, 'key.create')).option(
+  withGrants(addIssuing(key, 'create')).option(
     '--ttl <time>',
     'lifetime of the key (default: 90d)',
     duration(KEY_SECONDS_MAX),
   )
   addPlain(key)('key.remove', changing('key', 'revoked'))
   addNamespaces(program, act)
+  addCa(program, act)
+}
+
+function addCa(program: Command, act: Act): void {
   const ca = program.command('ca').description("Show or replace the network's CA")
-  add(ca, 'ca.show').option('--pem', 'print only its certificate')
-  add(ca, 'ca.replace').addOption(yesOption())
-  add(ca, 'ca.renewals')
+  const load = () => import('./cli-ca.ts')
+  const run = lazyActions(act, load)
+  addNodeOptions(addDefaultCommand(ca, 'show').description(ACCESS_COMMANDS['ca.show'].summary))
+    .option('--pem', 'print only its certificate')
+    .action(run('showCa'))
+  addNodeOptions(ca.command('replace').description(ACCESS_COMMANDS['ca.replace'].summary))
+    .addOption(yesOption())
+    .action(run('replaceCa'))
+  const add = plainCommands(ca, act, ACCESS_COMMANDS)
+  add('ca.renewals', { loadLines: async () => (await load()).renewalLines })
 }
 
 function addNamespaces(program: Command, act: Act): void {
@@ -118,41 +130,25 @@ function changing(noun: string, outcome: string) {
 }
 
 function addContexts(program: Command, act: Act): void {
-  const login = program
+  const run = lazyActions(act, () => import('./cli-contexts.ts'))
+  program
     .command('login')
     .description(ACCESS_COMMANDS['access.login'].summary)
     .option('--token-file <file>', 'read the token from this file; - for standard input')
     .option('--name <name>', 'name of the new context (default: that of the network)')
     .option('--address <host:port>', 'also try this address of a node (repeatable)', repeated)
-  withAction(login, act, 'access.login')
+    .action(run('login'))
   const context = program.command('context').description('Manage the logins saved on this machine')
-  withAction(
-    addDefaultCommand(context, 'list').description('List the contexts'),
-    act,
-    'context.list',
-  )
+  addDefaultCommand(context, 'list').description('List the contexts').action(run('list'))
   for (const [verb, description] of [
     ['use', 'Choose the context for commands on a machine without a node'],
     ['remove', 'Remove a context without revoking its key'],
   ] as const) {
     const command = context.command(verb).description(description)
-    withAction(command.argument('<name>', 'name of the context'), act, `context.${verb}`)
+    command.argument('<name>', 'name of the context').action(run(verb))
   }
-}
-
-function withAction(command: Command, act: Act, name: keyof typeof ACTIONS): Command {
-  return command.action(
-    act(async (options: object, context) => {
-      const { ACTIONS } = await import('./cli-actions.ts')
-      // SAFETY: each command declares the options that its action reads.
-      const [value, lines] = await ACTIONS[name](
-        { name: command.args[0], ...options } as never,
-        context,
-      )
-      context.result(`mycelium.${name}/1`, value, () => lines)
-      return EXIT_OK
-    }),
-  )
+  const logout = program.command('logout').description(ACCESS_COMMANDS['access.logout'].summary)
+  addNodeOptions(logout).action(run('logout'))
 }
 
 function withGrants(command: Command): Command {

@@ -1,5 +1,7 @@
 /** The input and output schemas of the commands for people, keys, namespaces and the CA. */
 import {
+  type Client,
+  clientOf,
   type CommandSpecs,
   type Handlers,
   namespaceName as name,
@@ -202,3 +204,5 @@ export type Commands = typeof ACCESS_COMMANDS
 export type HandlersOf<Group extends string> = Handlers<
   Pick<Commands, Extract<keyof Commands, `${Group}.${string}`>>
 >
+
+export const runCommand: Client<Commands> = clientOf(ACCESS_COMMANDS)

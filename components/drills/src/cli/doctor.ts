@@ -10,13 +10,12 @@ import {
 
 /** Adds `mycelium doctor`. */
 export const addDoctor: AddCommand = (program, act) => {
-  addPlaceOptions(
-    program
-      .command('doctor')
-      .description('Check whether this machine can host VMs')
-      .option('--report [file]', 'measure for up to three minutes, and write a file to share')
-      .option('--download', 'download a kernel for the test guest without asking'),
-  ).action(
+  const command = program
+    .command('doctor')
+    .description('Check whether this machine can host VMs')
+    .option('--report [file]', 'measure for up to three minutes, and write a file to share')
+    .option('--download', 'download a kernel for the test guest without asking')
+  addPlaceOptions(command).action(
     act((options: DoctorCommandOptions, context) =>
       (options.report === undefined ? runDoctor : runReport)(options, context),
     ),

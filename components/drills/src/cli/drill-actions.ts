@@ -77,7 +77,7 @@ function checkRunning({ deaths, delay, loss, qemu }: FailoverInit): void {
   if (loss) throw new UsageError('--loss cannot be used with --running')
 }
 
-export interface StateOptions extends Omit<PrimaryDrillInit, 'nodes'>, PairDrillInit {
+interface StateOptions extends Omit<PrimaryDrillInit, 'nodes'>, PairDrillInit {
   readonly two?: boolean
   readonly nodes: '3' | '5'
 }

@@ -1,4 +1,4 @@
-import { type Act, type CommandContext, integer } from '@mycelium/component/cli'
+import { type Act, integer } from '@mycelium/component/cli'
 import { type Command, Option } from 'commander'
 import type { DemoOptions } from '../demo/options.ts'
 
@@ -47,10 +47,9 @@ export function addMemoryDrill(drill: Command, act: Act): void {
         .choices(['none', 'lz4', 'zstd'])
         .default('none'),
     )
-    .action(act(memory))
-}
-
-async function memory(options: DemoOptions, context: CommandContext): Promise<number> {
-  const { runDemo } = await import('../demo/run-demo.ts')
-  return await runDemo(options, context)
+    .action(
+      act(async (options: DemoOptions, context) =>
+        (await import('../demo/run-demo.ts')).runDemo(options, context),
+      ),
+    )
 }

@@ -6,7 +6,7 @@ function nameOf(key: string): string {
   return key === 'backup' ? 'standby' : key
 }
 
-export function namesOf(known: object): string {
+function namesOf(known: object): string {
   return Object.keys(known).map(nameOf).join(', ')
 }
 
@@ -19,6 +19,11 @@ export function listOf(known: object): (text: string) => readonly string[] {
     if (unknown === undefined) return names
     throw new InvalidArgumentError(`There is no "${unknown}"; there are ${namesOf(known)}.`)
   }
+}
+
+/** Returns an option for such a list, whose help names the keys. */
+export function listOption(flags: string, what: string, known: object): Option {
+  return new Option(flags, `${what}: ${namesOf(known)}`).argParser(listOf(known))
 }
 
 export function slack(): Option {

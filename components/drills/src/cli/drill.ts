@@ -8,6 +8,7 @@ import {
   type CommandContext,
   findNode,
   integer,
+  lazyActions,
   RenamedOption,
 } from '@mycelium/component/cli'
 import { ENGINES } from '@mycelium/storage/component'
@@ -17,15 +18,16 @@ import type { ContainedDrills } from '../drill/contained.ts'
 import { DEATHS } from '../drill/failover-options.ts'
 import { HEALTH_FAULTS, ROLES } from '../drill/health/options.ts'
 import { SOAK_STEPS, UPGRADE_STEPS } from '../drill/maintenance/options.ts'
-import { type NetworkDrillInit, NODES_MAX, NODES_MIN } from '../drill/options.ts'
+import { NODES_MAX, NODES_MIN } from '../drill/options.ts'
 import { PAIR_FAULTS, WEATHERS, WEATHERS_IN_TURN } from '../drill/pair-options.ts'
 import { PROCESS_DEATHS } from '../drill/process/options.ts'
 import { DEATHS_OF_PROJECT } from '../drill/project/options.ts'
+import { SICK_FAULTS } from '../drill/sick/faults.ts'
 import { DEATHS_ON_CEPH, VOLUME_DEATHS, type VolumeDrillInit } from '../drill/volume-options.ts'
-import type { FailoverOptions, StateOptions } from './drill-actions.ts'
+import { OPERATIONS, VICTIMS } from '../drill/week/options.ts'
+import type { FailoverOptions } from './drill-actions.ts'
 import { addMemoryDrill } from './drill-memory.ts'
-import { addWeekDrill } from './drill-week.ts'
-import { decimal, listOf, namesOf, slack } from './drill-options.ts'
+import { decimal, listOf, listOption, slack } from './drill-options.ts'
 import type { DescribedDrill } from './report-lines.ts'
 
 const OF_OWN_VM = [
@@ -44,89 +46,90 @@ const OF_OWN_VM = [
 
 const loadActions = () => import('./drill-actions.ts')
 
+/** Adds a drill that runs in its own namespaces. */
+type AddContained = (name: DescribedDrill, description: string) => Command
+
 /** Adds `mycelium drill`. */
 export const addDrill: AddCommand = (program, act) => {
   const drill = program.command('drill').description('Inject failures and verify recovery')
+  const add: AddContained = (name, description) =>
+    drill
+      .command(name)
+      .description(description)
+      .action(act(contained(name)))
   drill
     .command('network')
     .description('Start a local test network, attack it and kill some of its nodes')
     .option('--nodes <count>', 'number of nodes', integer(NODES_MIN, NODES_MAX), 5)
     .addOption(slack())
-    .action(
-      act(async (init: NetworkDrillInit, context) => (await loadActions()).network(init, context)),
-    )
+    .action(lazyActions(act, loadActions)('network'))
   addState(drill, act)
-  drill
-    .command('majority')
-    .description('Kill most nodes under a database and check that flushed data survives')
-    .addOption(slack())
-    .action(act(contained('majority')))
-  drill
-    .command('service')
-    .description('Kill links, a relay and a machine during a download and a WebSocket session')
-    .addOption(slack())
-    .action(act(contained('service')))
-  drill
-    .command('rebalance')
-    .description('Have rebalance --load separate two busy guests on one of three machines')
-    .addOption(slack())
-    .action(act(contained('rebalance')))
+  for (const [name, description] of [
+    ['majority', 'Kill most nodes under a database and check that flushed data survives'],
+    ['service', 'Kill links, a relay and a machine during a download and a WebSocket session'],
+    ['rebalance', 'Have rebalance --load separate two busy guests on one of three machines'],
+  ] as const)
+    add(name, description).addOption(slack())
   addMemoryDrill(drill, act)
   addFailover(drill, act)
   addVolume(drill, act)
-  addProject(drill, act)
-  addProcess(drill, act)
-  addHealth(drill, act)
-  addBackup(drill, act)
-  addMaintenance(drill, act)
-  addWeekDrill(drill).action(act(contained('week')))
+  addProject(add)
+  addProcess(add)
+  addHealth(add)
+  add('backup', 'Back a network up, lose all its machines, recover it and compare')
+    .option('--project', 'lose a Compose project too, besides an encrypted volume')
+    .addOption(slack())
+  addMaintenance(add)
+  addWeek(add)
 }
 
-function addMaintenance(drill: Command, act: Act): void {
+function addMaintenance(add: AddContained): void {
   const known = Object.fromEntries([...SOAK_STEPS, ...UPGRADE_STEPS].map((step) => [step, step]))
-  const add = (name: string, steps: readonly string[]): Command =>
-    drill
-      .command(name)
-      .addOption(
-        new Option('--steps <list>', `kinds of steps: ${namesOf(known)}`)
-          .argParser(listOf(known))
-          .default(steps, steps.join()),
-      )
+  const addStepped = (name: DescribedDrill, steps: readonly string[], about: string): Command =>
+    add(name, about)
+      .addOption(listOption('--steps <list>', 'kinds of steps', known).default(steps, steps.join()))
       .option('--no-guest', 'use a client of the shared state instead of a Compose project')
       .addOption(slack())
-  add('upgrade', UPGRADE_STEPS)
-    .description('Upgrade three machines under load, also with bad releases and a power cut')
-    .action(act(contained('upgrade')))
-  add('soak', SOAK_STEPS)
-    .description('Mix failures, drains, settings and an upgrade, and count the late answers')
+  addStepped(
+    'upgrade',
+    UPGRADE_STEPS,
+    'Upgrade three machines under load, also with bad releases and a power cut',
+  )
+  addStepped(
+    'soak',
+    SOAK_STEPS,
+    'Mix failures, drains, settings and an upgrade, and count the late answers',
+  )
     .option('--minutes <count>', 'duration', decimal(0.01, 10_080), 60)
     .option('--interval <seconds>', 'time from one step to the next', integer(1, 86_400), 300)
     .option('--aim <percent>', 'share of requests to answer within 2 s', decimal(0, 100), 99.9)
     .option('--seed <number>', 'random seed for the order and the targets', integer(0), 1)
-    .action(act(contained('soak')))
 }
 
-function addBackup(drill: Command, act: Act): void {
-  drill
-    .command('backup')
-    .description('Back a network up, lose all its machines, recover it and compare')
-    .option('--project', 'lose a Compose project too, besides an encrypted volume')
+function addWeek(add: AddContained): void {
+  const known = Object.fromEntries(OPERATIONS.map((one) => [one, one]))
+  const steps = new Option('--steps <list>', `operations: ${OPERATIONS.join(', ')}`)
+  const faults = listOption('--faults <list>', 'what follows each power failure', SICK_FAULTS)
+  add('week', "Cut the power during an owner's work, and check the data, verdict and advice")
+    .option('--seed <number>', 'random seed for the steps and the failures', integer(1), 1)
+    .addOption(steps.argParser(listOf(known)).default(undefined, 'four, by the seed'))
+    .addOption(new Option('--victim <role>', 'what loses power in each step').choices(VICTIMS))
+    .addOption(faults.default(undefined, 'by the seed, or none with --steps'))
     .addOption(slack())
-    .action(act(contained('backup')))
 }
 
-function addHealth(drill: Command, act: Act): void {
+function addHealth(add: AddContained): void {
   const each = (flags: string, what: string, known: object): Option =>
-    new Option(flags, `${what}: ${namesOf(known)}`)
-      .argParser(listOf(known))
-      .default(Object.keys(known), 'each of them')
-  drill
-    .command('health')
-    .description('Inject silent faults and check that every node reports them')
+    listOption(flags, what, known).default(Object.keys(known), 'each of them')
+  add('health', 'Inject silent faults and check that every node reports them')
     .addOption(each('--faults <list>', 'faults to inject', HEALTH_FAULTS))
     .addOption(each('--roles <list>', 'roles of the nodes to inject them into', ROLES))
     .addOption(slack())
-    .action(act(contained('health')))
+}
+
+function deathsOption(known: object, usual: unknown, usualText = 'each of them'): Option {
+  const option = listOption('--deaths <list>', 'failure kinds, used in turn', known)
+  return option.default(usual, usualText)
 }
 
 function addState(drill: Command, act: Act): void {
@@ -156,7 +159,7 @@ function addState(drill: Command, act: Act): void {
     )
     .option('--history <file>', 'write the client history to this new file as JSON lines')
     .addOption(slack())
-    .action(act(async (init: StateOptions, context) => (await loadActions()).state(init, context)))
+    .action(lazyActions(act, loadActions)('state'))
 }
 
 function addFailover(drill: Command, act: Act): void {
@@ -181,9 +184,7 @@ function addFailover(drill: Command, act: Act): void {
     )
     .option('--kills <count>', 'number of failures', integer(0, 10_000), 5)
     .addOption(
-      new Option('--deaths <list>', `failure kinds, used in turn: ${namesOf(DEATHS)}`)
-        .argParser(listOf(DEATHS))
-        .default(undefined, 'all that one standby, or a running network, can tolerate'),
+      deathsOption(DEATHS, undefined, 'all that one standby, or a running network, can tolerate'),
     )
     .option('--seconds <count>', 'seconds of load before each failure', integer(1, 86_400), 3)
     .addOption(
@@ -229,17 +230,11 @@ function addFailover(drill: Command, act: Act): void {
   )
 }
 
-function addProcess(drill: Command, act: Act): void {
-  drill
-    .command('process')
-    .description('Fail the replicas of a lock-step process under one client connection')
+function addProcess(add: AddContained): void {
+  add('process', 'Fail the replicas of a lock-step process under one client connection')
     .option('--kills <count>', 'number of failures of followers', integer(0, 10_000), 30)
     .option('--leader-kills <count>', 'number of failures of the leader', integer(0, 10_000), 6)
-    .addOption(
-      new Option('--deaths <list>', `failure kinds, used in turn: ${namesOf(PROCESS_DEATHS)}`)
-        .argParser(listOf(PROCESS_DEATHS))
-        .default(Object.keys(PROCESS_DEATHS), 'each of them'),
-    )
+    .addOption(deathsOption(PROCESS_DEATHS, Object.keys(PROCESS_DEATHS)))
     .option(
       '--seconds <count>',
       'seconds measured before and after each failure',
@@ -248,24 +243,16 @@ function addProcess(drill: Command, act: Act): void {
     )
     .option('--move', 'replace the dead replica by process move, without waiting for the network')
     .addOption(slack())
-    .action(act(contained('process')))
 }
 
-function addProject(drill: Command, act: Act): void {
+function addProject(add: AddContained): void {
   const known = Object.fromEntries(DEATHS_OF_PROJECT.map((death) => [death, DEATHS[death]]))
-  drill
-    .command('project')
-    .description('Deploy a Compose project on two machines and fail them under load')
+  add('project', 'Deploy a Compose project on two machines and fail them under load')
     .option('--kills <count>', 'number of failures', integer(0, 10_000), 3)
-    .addOption(
-      new Option('--deaths <list>', `failure kinds, used in turn: ${namesOf(known)}`)
-        .argParser(listOf(known))
-        .default(DEATHS_OF_PROJECT, 'each of them'),
-    )
+    .addOption(deathsOption(known, DEATHS_OF_PROJECT))
     .option('--seconds <count>', 'seconds of load before each failure', integer(1, 86_400), 3)
     .option('--no-power-cut', 'skip the final step, in which both machines lose power')
     .addOption(slack())
-    .action(act(contained('project')))
 }
 
 function addVolume(drill: Command, act: Act): void {
@@ -275,11 +262,7 @@ function addVolume(drill: Command, act: Act): void {
     .description('Fail the owner and the replicas of a volume under load')
     .option('--two', 'use two machines and a witness')
     .option('--kills <count>', 'number of failures', integer(1, 10_000), kinds.length)
-    .addOption(
-      new Option('--deaths <list>', `failure kinds, used in turn: ${namesOf(VOLUME_DEATHS)}`)
-        .argParser(listOf(VOLUME_DEATHS))
-        .default(kinds, 'each of them'),
-    )
+    .addOption(deathsOption(VOLUME_DEATHS, kinds))
     .option('--ttl <ms>', "duration of the volume's lease", integer(3_000, 30_000), 3_500)
     .option('--seed <number>', 'random seed for writes, targets and timing', integer(0), 1)
     .addOption(slack())

@@ -1,9 +1,8 @@
-import { clientOf, EXIT_CONFLICT, EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
+import { clientOf, EXIT_CONFLICT, NotReadyError, UsageError } from '@mycelium/component'
 import {
   acceptLosses,
+  type CommandAction,
   type CommandContext,
-  type NodeOptions,
-  pathsOf,
   readBounded,
   renderTable,
 } from '@mycelium/component/cli'
@@ -17,9 +16,9 @@ import {
   HTTPS_COMMANDS,
 } from './commands.ts'
 
-export interface Options extends NodeOptions {
-  readonly dns?: string
-  readonly envFile?: string
+interface DomainOptions {
+  readonly dns: string
+  readonly envFile: string
   readonly acmeServer?: string
   readonly acmeCa?: string
   readonly dnsWait?: number
@@ -27,47 +26,38 @@ export interface Options extends NodeOptions {
   readonly yes?: boolean
 }
 
-type Action = (argument: string, options: Options, context: CommandContext) => Promise<number>
-
 const NO_ADDRESS =
   'No gateway holds its address now. One does while a project has --https. ' +
   'To see the DNS records then: mycelium domain'
 const TO_DEPLOY = 'To serve a project: mycelium deploy --https SERVICE:PORT'
 
 const ask = clientOf(HTTPS_COMMANDS)
-const initOf = (options: Options, { signal }: CommandContext) => ({
-  paths: pathsOf(options),
-  signal,
-})
 const read = async (file: string, what: string): Promise<string> =>
   decodeText(await readBounded({ file, what, bytesMax: FILE_BYTES_MAX }))
 
-export const ACTIONS: Readonly<Record<'domain.set' | 'ca', Action>> = {
-  'domain.set': async (domain, options, context) => {
-    const { dns: provider = '', envFile = '', acmeServer: server, acmeCa, dnsWait } = options
-    const credentials = parseCredentials(await read(envFile, 'the credentials'))
-    if (typeof credentials === 'number')
-      throw new UsageError(`${envFile}:${credentials}: must be NAME=VALUE, such as CF_Token=...`)
-    const serverCa = acmeCa === undefined ? undefined : await read(acmeCa, 'the certificate')
-    const dns = { provider, credentials, dnsWaitSeconds: dnsWait, dnsAlias: options.dnsAlias }
-    const input = { domain, server, serverCa, ...dns }
-    const { dnsAlias: former } = await ask('domain.show', {}, initOf(options, context))
-    const loss = `the domain loses its alias, so orders may fail. To keep it: --dns-alias ${former}`
-    const losses = former !== undefined && dns.dnsAlias === undefined ? [loss] : []
-    if (!(await acceptLosses(losses, options, context))) return EXIT_CONFLICT
-    const view = await ask('domain.set', input, initOf(options, context))
-    context.result('mycelium.domain/1', view, () => domainLines(view, context.typed))
-    return EXIT_OK
-  },
-  ca: async (_, options, context) => {
-    const { authority } = await ask('https.list', {}, initOf(options, context))
-    if (authority === undefined) {
-      const fix = 'deploy a project with --https, and run this on a full node'
-      throw new NotReadyError('this node has no CA', { fix })
-    }
-    context.result('mycelium.https.ca/1', { authority }, () => authority.trim().split('\n'))
-    return EXIT_OK
-  },
+export const setDomain: CommandAction<DomainOptions> = async (options, context, [domain = '']) => {
+  const { dns: provider, envFile, acmeServer: server, acmeCa, dnsWait } = options
+  const credentials = parseCredentials(await read(envFile, 'the credentials'))
+  if (typeof credentials === 'number')
+    throw new UsageError(`${envFile}:${credentials}: must be NAME=VALUE, such as CF_Token=...`)
+  const serverCa = acmeCa === undefined ? undefined : await read(acmeCa, 'the certificate')
+  const dns = { provider, credentials, dnsWaitSeconds: dnsWait, dnsAlias: options.dnsAlias }
+  const input = { domain, server, serverCa, ...dns }
+  const { dnsAlias: former } = await ask('domain.show', {}, context)
+  const loss = `the domain loses its alias, so orders may fail. To keep it: --dns-alias ${former}`
+  const losses = former !== undefined && dns.dnsAlias === undefined ? [loss] : []
+  if (!(await acceptLosses(losses, options, context))) return EXIT_CONFLICT
+  const view = await ask('domain.set', input, context)
+  context.result('mycelium.domain/1', view, () => domainLines(view, context.typed))
+}
+
+export const printCa: CommandAction = async (_, context) => {
+  const { authority } = await ask('https.list', {}, context)
+  if (authority === undefined) {
+    const fix = 'deploy a project with --https, and run this on a full node'
+    throw new NotReadyError('this node has no CA', { fix })
+  }
+  context.result('mycelium.https.ca/1', { authority }, () => authority.trim().split('\n'))
 }
 
 export function domainLines(view: DomainView, typed: CommandContext['typed']): string[] {

@@ -2,32 +2,26 @@ import {
   type AddCommand,
   addNodeOptions,
   integer,
+  lazyActions,
   plainCommands,
   yesOption,
 } from '@mycelium/component/cli'
-import type { Command } from 'commander'
-import type { ACTIONS, Options } from './cli-actions.ts'
 import { DNS_WAIT_SECONDS_MAX, HTTPS_COMMANDS } from './commands.ts'
 
 /** Adds `mycelium domain` and `mycelium https`. */
 export const addHttps: AddCommand = (program, act) => {
-  const define = (name: keyof typeof ACTIONS, command: Command): void => {
-    if (name !== 'ca') command.description(HTTPS_COMMANDS[name].summary)
-    addNodeOptions(command).action(
-      act(async (options: Options, context) =>
-        (await import('./cli-actions.ts')).ACTIONS[name](command.args[0] ?? '', options, context),
-      ),
-    )
-  }
+  const load = () => import('./cli-actions.ts')
+  const run = lazyActions(act, load)
   const domain = program.command('domain').description('Give projects HTTPS names in your domain')
   const addToDomain = plainCommands(domain, act, HTTPS_COMMANDS)
   addToDomain('domain.show', {
     isDefault: true,
     schema: 'mycelium.domain/1',
-    loadLines: async () => (await import('./cli-actions.ts')).domainLines,
+    loadLines: async () => (await load()).domainLines,
   })
   const setting = domain
     .command('set')
+    .description(HTTPS_COMMANDS['domain.set'].summary)
     .argument('<domain>', 'a domain that you own, such as example.org or home.example.org')
     .requiredOption('--dns <provider>', "its DNS provider, by acme.sh's name, such as cf")
     .requiredOption('--env-file <file>', "read the provider's credentials from this file")
@@ -40,7 +34,7 @@ export const addHttps: AddCommand = (program, act) => {
       integer(1, DNS_WAIT_SECONDS_MAX),
     )
     .addOption(yesOption('do not ask at a terminal if this drops the alias'))
-  define('domain.set', setting)
+  addNodeOptions(setting).action(run('setDomain'))
   addToDomain('domain.remove', {
     alias: 'rm',
     sentence: () => 'The network has no domain.',
@@ -51,7 +45,7 @@ export const addHttps: AddCommand = (program, act) => {
   })
   const https = program.command('https').description('List and renew the certificates of projects')
   const add = plainCommands(https, act, HTTPS_COMMANDS)
-  const loadLines = async () => (await import('./cli-actions.ts')).certificateLines
+  const loadLines = async () => (await load()).certificateLines
   add('https.list', { isDefault: true, value: ({ certificates }) => ({ certificates }), loadLines })
   add('https.renew', {
     arguments: { name: ['<project>', 'project name'] },
@@ -59,5 +53,6 @@ export const addHttps: AddCommand = (program, act) => {
     loadLines,
     isFailure: ({ certificates }) => certificates.some(({ problem }) => problem),
   })
-  define('ca', https.command('ca').description("Print the certificate of the network's CA"))
+  const ca = https.command('ca').description("Print the certificate of the network's CA")
+  addNodeOptions(ca).action(run('printCa'))
 }

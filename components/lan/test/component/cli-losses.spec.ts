@@ -35,9 +35,10 @@ async function run(line: string, keys: string) {
   const context = { isLive: true, signal, note: (one: string) => notes.push(one), result: () => {} }
   const program = new Command()
   let exitCode: unknown
-  const act = (action: (options: object, context: object) => Promise<unknown>) =>
-    async function (this: Command) {
-      exitCode = await action(this.opts(), context)
+  const act =
+    (action: (options: object, context: object) => Promise<unknown>) =>
+    async (...given: object[]) => {
+      exitCode = await action(given.at(-2)!, context)
     }
   for (const add of [addEdge, addLan]) add(program, act as never)
   await program.parseAsync([...line.split(' '), '--data-dir', dataDir], { from: 'user' })

@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import {
-  EXIT_OK,
   KUBERNETES_DROP_IN_PATH,
   NotReadyError,
   type Paths,
@@ -30,14 +29,14 @@ import {
   writeUnitFile,
 } from '../systemd.ts'
 
-export interface InstallOptions extends NodeOptions {
+interface InstallOptions extends NodeOptions {
   readonly systemd?: true
   readonly print?: true
   readonly writable?: string
   readonly kubernetes?: boolean
 }
 
-export async function install(options: InstallOptions, context: CommandContext): Promise<number> {
+export async function install(options: InstallOptions, context: CommandContext): Promise<void> {
   if (options.systemd !== true)
     throw new UsageError('install needs --systemd: only systemd is supported')
   if (options.writable !== undefined && options.kubernetes !== undefined)
@@ -48,10 +47,7 @@ export async function install(options: InstallOptions, context: CommandContext):
   const node = await localNodeOf(context)
   const unit = await unitOf(node, paths)
   for (const warning of await warningsFor(paths, node.serviceCommand())) context.note(warning)
-  if (options.print === true) {
-    for (const line of unit.trimEnd().split('\n')) context.print(line)
-    return EXIT_OK
-  }
+  if (options.print === true) return printFile(unit, context)
   const { args } = optionsIn((await readUnit()) ?? '')
   await write(UNIT_PATH, unit)
   await writeCompanionFiles(paths)
@@ -60,7 +56,6 @@ export async function install(options: InstallOptions, context: CommandContext):
   context.result('mycelium.install/1', { unit: UNIT_PATH, next }, () => [
     `Wrote ${UNIT_PATH}. To start it: ${next}`,
   ])
-  return EXIT_OK
 }
 
 /** Adds a drop-in to the unit, so that the permission outlasts a new installation of the unit. */
@@ -68,15 +63,12 @@ async function allow(
   given: string,
   { print }: InstallOptions,
   context: CommandContext,
-): Promise<number> {
+): Promise<void> {
   const directory = resolve(given)
   if (given === '' || directory === '/')
     throw new UsageError('--writable must name a directory below /')
   const { path, text } = await dropInOf(directory)
-  if (print === true) {
-    for (const line of text.trimEnd().split('\n')) context.print(line)
-    return EXIT_OK
-  }
+  if (print === true) return printFile(text, context)
   await write(path, text)
   await reloadUnit()
   const next = 'mycelium status --wait'
@@ -84,17 +76,15 @@ async function allow(
     `Wrote ${path}: the service may write to ${directory}.`,
     context.typed(`If it was running, it restarts now. To wait for it: ${next}`),
   ])
-  return EXIT_OK
 }
 
 /** Adds or removes the drop-in for Kubernetes. It leaves the unit of another node alone. */
-async function setSandbox(options: InstallOptions, context: CommandContext): Promise<number> {
+async function setSandbox(options: InstallOptions, context: CommandContext): Promise<void> {
   const [path, text] = [KUBERNETES_DROP_IN_PATH, KUBERNETES_DROP_IN]
   const isLifted = options.kubernetes === true
   if (options.print === true) {
     if (!isLifted) throw new UsageError('--no-kubernetes has nothing to print')
-    for (const line of text.trimEnd().split('\n')) context.print(line)
-    return EXIT_OK
+    return printFile(text, context)
   }
   const { dataFolder } = await pathsOfService(options)
   const isOwn = isUnitOf((await readUnit()) ?? '', dataFolder)
@@ -114,7 +104,10 @@ async function setSandbox(options: InstallOptions, context: CommandContext): Pro
       ? [done, context.typed(`If it was running, it restarts now. To wait for it: ${next}`)]
       : ['This node has no drop-in for Kubernetes.'],
   )
-  return EXIT_OK
+}
+
+function printFile(text: string, context: CommandContext): void {
+  for (const line of text.trimEnd().split('\n')) context.print(line)
 }
 
 /** Replaces a unit file. Rejects with `ERR_NODE_NOT_READY` if this user may not. */

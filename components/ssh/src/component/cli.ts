@@ -1,5 +1,4 @@
-import { type AddCommand, addNodeOptions, plainCommands } from '@mycelium/component/cli'
-import type { Options } from './cli-actions.ts'
+import { type AddCommand, plainCommands } from '@mycelium/component/cli'
 import { SSH_COMMANDS } from './commands.ts'
 
 /** Adds `mycelium ssh`. */
@@ -21,15 +20,14 @@ export const addSsh: AddCommand = (program, act) => {
       rows: ({ keys }) => keys.map(({ name, fingerprint }) => [name, fingerprint]),
     },
   })
-  const adding = addNodeOptions(group.command('add').description(SSH_COMMANDS['ssh.add'].summary))
-    .argument('<person>', 'name of the person')
-    .argument('<file>', 'file with the public key; - for standard input')
-    .option('--label <label>', 'name the key PERSON/ssh.LABEL')
-  adding.action(
-    act(async (options: Options, context) =>
-      (await import('./cli-actions.ts')).addKey(adding.args, options, context),
-    ),
-  )
+  add('ssh.add', {
+    arguments: {
+      person: ['<person>', 'name of the person'],
+      file: ['<file>', 'file with the public key; - for standard input'],
+    },
+    loadInput: async () => (await import('./cli-actions.ts')).readKey,
+    lines: ({ name, fingerprint }) => [`Added ${name}, ${fingerprint}`],
+  }).option('--label <label>', 'name the key PERSON/ssh.LABEL')
   add('ssh.remove', {
     arguments: { key: ['<key>', 'name or fingerprint of the key'] },
     sentence: (_, { key }) => `Removed ${key}`,

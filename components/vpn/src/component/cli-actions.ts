@@ -1,10 +1,8 @@
 /** The actions and the output of `mycelium vpn`. */
-import { clientOf } from '@mycelium/component'
+import { clientOf, type OptionsOf } from '@mycelium/component'
 import {
   asRaw,
-  type CommandContext,
-  type NodeOptions,
-  pathsOf,
+  type CommandAction,
   type PlainLines,
   renderDuration,
   renderTable,
@@ -16,19 +14,9 @@ import { createKeyPair } from '../key-pair.ts'
 import { renderQrCode } from '../qr-code.ts'
 import { type ServerView, VPN_COMMANDS } from './commands.ts'
 
-interface Options extends NodeOptions {
-  readonly person: string
-  readonly device: string
-  readonly endpoint: string
-  readonly subnet?: string
-  readonly file?: string
-}
-
-/** Returns its result for programs, and its lines for people. */
-type Action = (options: Options, context: CommandContext) => Promise<[object, readonly string[]]>
+type Enabling = OptionsOf<(typeof VPN_COMMANDS)['vpn.enable']>
 
 const run = clientOf(VPN_COMMANDS)
-const at = (options: Options, { signal }: CommandContext) => ({ paths: pathsOf(options), signal })
 
 function serverLines({ endpoint, address, holder, lack }: ServerView): string[] {
   const [, port] = endpoint.split(':')
@@ -53,28 +41,26 @@ export const listLines: PlainLines<(typeof VPN_COMMANDS)['vpn.list']> = (result,
 }
 
 /** The private key never leaves this process, except in its output. */
-const add: Action = async (options, context) => {
-  const { person, device, file } = options
+export const add: CommandAction<{ readonly file?: string }> = async ({ file }, context, args) => {
+  const [person = '', device = ''] = args
   const register = async (): Promise<string> => {
     const { privateKey, publicKey } = createKeyPair()
-    const profile = await run('vpn.add', { person, device, publicKey }, at(options, context))
+    const profile = await run('vpn.add', { person, device, publicKey }, context)
     return renderConfig(profile, privateKey)
   }
   if (file !== undefined) {
     await writeNewFile(file, async () => Buffer.from(await register()))
-    return [{ file }, [`Import ${file} in the WireGuard app, and then delete it: it has the key.`]]
+    const line = `Import ${file} in the WireGuard app, and then delete it: it has the key.`
+    return context.result('mycelium.vpn.add/1', { file }, () => [line])
   }
   const config = await register()
   const advice = 'Scan this code with the WireGuard app. It has the key, and is shown only now.'
-  return [{ config }, asRaw([...renderQrCode(config), advice])]
+  context.result('mycelium.vpn.add/1', { config }, () => asRaw([...renderQrCode(config), advice]))
 }
 
-export const ACTIONS = {
-  add,
-  enable: async (options, context) => {
-    const { endpoint, subnet } = options
-    context.hint('Waiting for a gateway, which may have to download WireGuard.')
-    const server = await run('vpn.enable', { endpoint, subnet }, at(options, context))
-    return [server, serverLines(server)]
-  },
-} satisfies Record<string, Action>
+export const enable: CommandAction<Enabling> = async (options, context) => {
+  const { endpoint, subnet } = options
+  context.hint('Waiting for a gateway, which may have to download WireGuard.')
+  const server = await run('vpn.enable', { endpoint, subnet }, context)
+  context.result('mycelium.vpn.enable/1', server, () => serverLines(server))
+}

@@ -1,8 +1,11 @@
-import { EXIT_OK } from '@mycelium/component'
-import { type AddCommand, addNodeOptions, plainCommands } from '@mycelium/component/cli'
+import {
+  type AddCommand,
+  addNodeOptions,
+  lazyActions,
+  plainCommands,
+} from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import { SUBNET_DEFAULT } from '../constants.ts'
-import type { ACTIONS } from './cli-actions.ts'
 import { VPN_COMMANDS } from './commands.ts'
 
 const PERSON = ['<person>', 'name of the person'] as const
@@ -11,24 +14,13 @@ const DEVICE = ['<device>', 'name of the device'] as const
 /** Adds `mycelium vpn`. */
 export const addVpn: AddCommand = (program, act) => {
   const group = program.command('vpn').description('Reach projects from outside with WireGuard')
-  const add = (verb: keyof typeof ACTIONS): Command => {
-    const command = group.command(verb)
-    return addNodeOptions(command.description(VPN_COMMANDS[`vpn.${verb}`].summary)).action(
-      act(async (options: object, context) => {
-        const { ACTIONS } = await import('./cli-actions.ts')
-        const [person, device] = command.args
-        // SAFETY: each command declares the options that its action reads.
-        const [value, lines] = await ACTIONS[verb]({ person, device, ...options } as never, context)
-        context.result(`mycelium.vpn.${verb}/1`, value, () => lines)
-        return EXIT_OK
-      }),
-    )
-  }
+  const load = () => import('./cli-actions.ts')
+  const add = (verb: 'enable' | 'add'): Command =>
+    addNodeOptions(group.command(verb))
+      .description(VPN_COMMANDS[`vpn.${verb}`].summary)
+      .action(lazyActions(act, load)(verb))
   const addPlain = plainCommands(group, act, VPN_COMMANDS)
-  addPlain('vpn.list', {
-    isDefault: true,
-    loadLines: async () => (await import('./cli-actions.ts')).listLines,
-  })
+  addPlain('vpn.list', { isDefault: true, loadLines: async () => (await load()).listLines })
   add('enable')
     .requiredOption('--endpoint <host[:port]>', 'public name or address of your router or edge')
     .option('--subnet <cidr>', `private /24 for the devices (default: ${SUBNET_DEFAULT})`)

@@ -12,3 +12,6 @@ export const IMAGE_KEY_PREFIX = 'image.'
 /** The file by which `recover` hands over to the daemon, in the component's directory. */
 export const RECOVERY_FILE = 'recovery.json'
 export const NO_TARGET_FIX = 'mycelium backup to URL'
+
+/** How long the daemon may send no heartbeat to a command. A booting guest can starve it. */
+export const SILENCE_MS_MAX = 120_000

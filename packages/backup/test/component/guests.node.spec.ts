@@ -165,7 +165,7 @@ it('recovers a lost network once its machines are silent, and waits for room', a
     typed: (line: string) => line,
     result: (_: string, __: object, lines: () => string[]) => printed.push(...lines()),
   } as unknown as CommandContext
-  const attempt = () => recover([folder], { dataDir, passphraseFile }, context)
+  const attempt = () => recover(folder, { dataDir, passphraseFile }, context)
   await expect(attempt()).rejects.toThrow('a former node still answers')
   expect(restored.size).toBe(0)
   former.close()

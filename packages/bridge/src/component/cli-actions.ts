@@ -1,28 +1,26 @@
-/** Implements the commands of cli.ts that are not plain. */
+/** The actions of `mycelium bridge`, and the checks that come before its removals. */
 import { clientOf, codeOf, UsageError } from '@mycelium/component'
 import {
   acceptLosses,
-  type CommandContext,
-  type NodeOptions,
-  pathsOf,
+  type ActionContext,
+  type CommandAction,
   readPassword,
 } from '@mycelium/component/cli'
 import { messageOf, toDo } from '@mycelium/interface/errors'
 import { BACKUPS } from './backups/commands.ts'
 import { storeLines } from './backups/describe.ts'
 import { BRIDGE_COMMANDS, type BridgeView } from './commands.ts'
-import { bridgeLines, healthOf, listeningLine } from './describe.ts'
+import { healthOf, listeningLine } from './describe.ts'
 
-interface Options extends NodeOptions {
-  readonly bridge: string
-  /** The target of a new export, or the name of an export or an import. */
-  readonly subject: string
+interface InviteOptions {
   readonly at?: string[]
   readonly port?: number
   readonly kind?: BridgeView['kind']
   readonly ttl?: number
   readonly replace?: boolean
-  readonly tokenFile?: string
+}
+
+interface ExportOptions {
   readonly as?: string
   readonly mbit?: number
   readonly streams?: number
@@ -30,23 +28,22 @@ interface Options extends NodeOptions {
   readonly node?: string
   readonly size?: number
   readonly dir?: string
-  readonly yes?: boolean
 }
 
-/** Returns its result for programs, and its lines for people. */
-type Action = (options: Options, context: CommandContext) => Promise<[object, readonly string[]]>
+type Accepted = Pick<InviteOptions, 'kind' | 'replace'> & { name: string; tokenFile?: string }
+/** A bridge, or one of its exports or imports, that a command is about to remove. */
+type Removed = { bridge: string; name: string; yes?: boolean }
 
 /** The errors of a command or a node that has bridges without the package for backups. */
 const NO_BACKUPS = ['ERR_MODULE_NOT_FOUND', UsageError.kind.code]
 
 const run = clientOf(BRIDGE_COMMANDS)
-const via = (options: Options, { signal }: CommandContext) => ({ paths: pathsOf(options), signal })
 
 /** Only the token goes to the standard output, so that it can be redirected to a file. */
-const invite: Action = async (options, context) => {
-  const { bridge: name, at, port, kind, ttl: ttlSeconds, replace } = options
+export const invite: CommandAction<InviteOptions> = async (options, context, [name = '']) => {
+  const { at, port, kind, ttl: ttlSeconds, replace } = options
   const input = { name, at, port, kind, ttlSeconds, replace }
-  const result = await run('bridge.invite', input, via(options, context))
+  const result = await run('bridge.invite', input, context)
   if (context.isForPeople) {
     const until = new Date(result.expiresAtMs).toISOString().replace(/T(.{5}).*/, ' $1 UTC')
     context.note(listeningLine(result.bridge))
@@ -55,39 +52,34 @@ const invite: Action = async (options, context) => {
     const command = replace ? '"bridge accept NAME --replace" or "recover"' : '"bridge accept NAME"'
     context.note(`The other network enters it with its command ${command}.`)
   }
-  return [result, [result.token]]
+  context.result('mycelium.bridge.invite/1', result, () => [result.token])
 }
 
-const accept: Action = async (options, context) => {
-  const { bridge: name, kind, replace, tokenFile: file } = options
+export async function readAcceptance(
+  { tokenFile: file, ...rest }: Accepted,
+  context: ActionContext,
+) {
   const secret = await readPassword({ what: 'token', flag: '--token-file', file }, context)
-  const token = secret.reveal()
-  const view = await run('bridge.accept', { name, token, kind, replace }, via(options, context))
-  return [view, bridgeLines(view).map((line) => context.typed(line))]
+  return { ...rest, token: secret.reveal() }
 }
 
-const remove: Action = async (options, context) => {
-  const { bridge: name } = options
-  const losses = await Promise.all([ownLosses(options, context), storeLosses(options, context)])
-  await checkAccepted(losses.flat(), options, context)
-  const result = await run('bridge.remove', { name }, via(options, context))
-  return [result, [`The bridge ${name} is removed. The other network should remove its side too.`]]
+export async function checkRemove(given: Omit<Removed, 'name'>, context: ActionContext) {
+  const { bridge } = given
+  const losses = await Promise.all([ownLosses(bridge, context), storeLosses(bridge, context)])
+  await checkAccepted(losses.flat(), given, context)
+  return { name: bridge }
 }
 
-const unexport: Action = async (options, context) => {
-  const { bridge, subject: name } = options
-  await checkAccepted(await storeLosses(options, context, name), options, context)
-  const result = await run('bridge.unexport', { bridge, name }, via(options, context))
-  return [result, [`The export ${name} is withdrawn from ${bridge}.`]]
+export async function checkUnexport({ bridge, name, yes }: Removed, context: ActionContext) {
+  await checkAccepted(await storeLosses(bridge, context, name), { yes }, context)
+  return { bridge, name }
 }
 
-const unimport: Action = async (options, context) => {
-  const { bridge, subject: name } = options
+export async function checkUnimport({ bridge, name, yes }: Removed, context: ActionContext) {
   // A node that cannot answer at all must cause an error, and no warning about its backups.
-  await run('bridge.backups', {}, via(options, context))
-  await checkAccepted(await ownLosses(options, context, name), options, context)
-  const result = await run('bridge.unimport', { bridge, name }, via(options, context))
-  return [result, [`${name} of ${bridge} is no longer imported.`]]
+  await run('bridge.backups', {}, context)
+  await checkAccepted(await ownLosses(bridge, context, name), { yes }, context)
+  return { bridge, name }
 }
 
 /** @throws {UsageError} the user does not accept them */
@@ -97,12 +89,11 @@ async function checkAccepted(...given: Parameters<typeof acceptLosses>): Promise
 
 /** Describes the other network's backups that depend on a bridge, or on one of its exports. */
 async function storeLosses(
-  options: Options,
-  context: CommandContext,
+  bridge: string,
+  context: ActionContext,
   name?: string,
 ): Promise<string[]> {
-  const { bridge } = options
-  const { stores } = await run('bridge.backups', {}, via(options, context))
+  const { stores } = await run('bridge.backups', {}, context)
   return stores
     .filter((store) => store.bridge === bridge && store.export === (name ?? store.export))
     .map(
@@ -113,22 +104,18 @@ async function storeLosses(
 }
 
 /** Describes this network's backups, if they depend on a bridge, or on one of its imports. */
-async function ownLosses(
-  options: Options,
-  context: CommandContext,
-  name?: string,
-): Promise<string[]> {
+async function ownLosses(bridge: string, context: ActionContext, name?: string): Promise<string[]> {
   let url: string
   try {
     const { BACKUP_COMMANDS } = await import('@mycelium/backup/component')
-    const { target } = await clientOf(BACKUP_COMMANDS)('backup.show', {}, via(options, context))
+    const { target } = await clientOf(BACKUP_COMMANDS)('backup.show', {}, context)
     url = target?.url ?? ''
   } catch (error) {
     context.signal.throwIfAborted()
     if (NO_BACKUPS.includes(codeOf(error))) return []
     return [`this network's backups may depend on it, and cannot be checked: ${messageOf(error)}`]
   }
-  const prefix = `bridge:${options.bridge}/`
+  const prefix = `bridge:${bridge}/`
   if (name === undefined ? !url.startsWith(prefix) : url !== prefix + name) return []
   return [
     toDo(
@@ -138,21 +125,16 @@ async function ownLosses(
   ]
 }
 
-export const ACTIONS = {
-  invite,
-  accept,
-  remove,
-  unexport,
-  unimport,
-  export: async (options, context) => {
-    const { bridge, subject: target, as, mbit, streams, grant: grants } = options
-    const store = { sizeMebibytes: options.size, node: options.node, folder: options.dir }
-    const input = { bridge, target, as, mbit, streams, grants, ...store }
-    const view = await run('bridge.export', input, via(options, context))
-    const line = `${view.target} is exported to ${bridge} as ${view.name}: ${healthOf(view)}.`
-    if (target !== BACKUPS) return [view, [line]]
-    // The directory and its usage tell whether this is the former store or a new one.
-    const stores = await run('bridge.backups', {}, via(options, context))
-    return [view, [line, ...storeLines(stores, context.typed)]]
-  },
-} satisfies Record<string, Action>
+export const addExport: CommandAction<ExportOptions> = async (options, context, args) => {
+  const [bridge = '', target = ''] = args
+  const { as, mbit, streams, grant: grants } = options
+  const store = { sizeMebibytes: options.size, node: options.node, folder: options.dir }
+  const input = { bridge, target, as, mbit, streams, grants, ...store }
+  const view = await run('bridge.export', input, context)
+  // The directory and its usage tell whether this is the former store or a new one.
+  const stores = target === BACKUPS && (await run('bridge.backups', {}, context))
+  context.result('mycelium.bridge.export/1', view, () => [
+    `${view.target} is exported to ${bridge} as ${view.name}: ${healthOf(view)}.`,
+    ...(stores ? storeLines(stores, context.typed) : []),
+  ])
+}

@@ -1,10 +1,11 @@
-import { EXIT_OK, type OptionsOf } from '@mycelium/component'
+import type { OptionsOf } from '@mycelium/component'
 import {
   type AddCommand,
   addNodeOptions,
   type AddPlainCommand,
   duration,
   integer,
+  lazyActions,
   mebibytes,
   plainCommands,
   repeated,
@@ -13,7 +14,6 @@ import {
 import { type Command, Option } from 'commander'
 import { STREAMS_MAX } from '../constants.ts'
 import { DELETION_SECONDS_MAX, SIZE_MEBIBYTES_MAX } from './backups/commands.ts'
-import type { ACTIONS } from './cli-actions.ts'
 import { BRIDGE_COMMANDS, type Commands } from './commands.ts'
 import { KINDS, TOKEN_SECONDS_MAX } from './constants.ts'
 
@@ -29,29 +29,18 @@ const REPLACE = ['--replace', 'give an existing bridge new keys; exports and imp
 
 const kind = (suffix = ' (default: proxy)'): Option =>
   new Option('--kind <kind>', `what the other side may do here${suffix}`).choices(KINDS)
+const yes = (): Option => yesOption('do not ask at a terminal, although it cuts off backups')
 const port = integer(1, 65_535)
+const load = () => import('./cli-actions.ts')
 
 /** Adds `mycelium bridge`. */
 export const addBridge: AddCommand = (program, act) => {
   const group = program.command('bridge').description('Share services with another network')
-  const add = (verb: keyof typeof ACTIONS): Command => {
-    // The check of the released interface reads the schema's name from the command.
-    const resultSchema = `mycelium.bridge.${verb}/1`
-    const command = Object.assign(group.command(verb).argument(...BRIDGE), { resultSchema })
-    return addNodeOptions(command.description(BRIDGE_COMMANDS[`bridge.${verb}`].summary)).action(
-      act(async (options: object, context) => {
-        const { ACTIONS } = await import('./cli-actions.ts')
-        const [bridge, subject] = command.args
-        // SAFETY: each command declares the options that its action reads.
-        const [value, lines] = await ACTIONS[verb](
-          { bridge, subject, ...options } as never,
-          context,
-        )
-        context.result(resultSchema, value, () => lines)
-        return EXIT_OK
-      }),
-    )
-  }
+  const run = lazyActions(act, load)
+  const add = (verb: 'invite' | 'export'): Command =>
+    addNodeOptions(group.command(verb).argument(...BRIDGE))
+      .description(BRIDGE_COMMANDS[`bridge.${verb}`].summary)
+      .action(run(verb === 'export' ? 'addExport' : verb))
   const addPlain = plainCommands(group, act, BRIDGE_COMMANDS)
   addPlain('bridge.list', {
     isDefault: true,
@@ -63,7 +52,14 @@ export const addBridge: AddCommand = (program, act) => {
     .addOption(kind())
     .option('--ttl <time>', 'lifetime of the token (default: 1d)', duration(TOKEN_SECONDS_MAX))
     .option(...REPLACE)
-  add('accept')
+  addPlain('bridge.accept', {
+    arguments: { name: BRIDGE },
+    loadInput: async () => (await load()).readAcceptance,
+    loadLines: async () => {
+      const { bridgeLines } = await import('./describe.ts')
+      return (view, typed) => bridgeLines(view).map((line) => typed(line))
+    },
+  })
     .option('--token-file <file>', 'read the token from this file; - for standard input')
     .addOption(kind())
     .option(...REPLACE)
@@ -76,17 +72,24 @@ export const addBridge: AddCommand = (program, act) => {
     .option('--size <size>', 'most space for backups, as 50G', mebibytes(1, SIZE_MEBIBYTES_MAX))
     .option('--node <node>', 'node that keeps the backups (default: this one)')
     .option('--dir <path>', 'their directory there (default: in its data directory)')
-  const yes = (): Option => yesOption('do not ask at a terminal, although it cuts off backups')
-  add('unexport').argument('<export>', 'name of the export').addOption(yes())
+  addPlain('bridge.unexport', {
+    arguments: { bridge: BRIDGE, name: ['<export>', 'name of the export'] },
+    loadInput: async () => (await load()).checkUnexport,
+    sentence: (_, { bridge, name }) => `The export ${name} is withdrawn from ${bridge}.`,
+  }).addOption(yes())
   addImport(addPlain)
-  add('unimport').argument('<export>', 'name of the import').addOption(yes())
   addPlain('bridge.set', {
     arguments: { name: BRIDGE },
     sentence: (_, { name }) => `The bridge ${name} is changed.`,
   })
     .addOption(kind(''))
     .option(...AT, repeated)
-  add('remove').addOption(yes())
+  addPlain('bridge.remove', {
+    arguments: { bridge: BRIDGE },
+    loadInput: async () => (await load()).checkRemove,
+    sentence: (_, { name }) =>
+      `The bridge ${name} is removed. The other network should remove its side too.`,
+  }).addOption(yes())
   addStores(addPlain)
 }
 
@@ -104,6 +107,11 @@ function addImport(add: AddPlainCommand<Commands>): void {
     .option('--port <port>', 'port at that name (default: that of the export)', port)
     .option('--listen <address:port>', 'open it at this local address')
     .option('--node <node>', 'listen on this node instead of this one (repeatable)', repeated)
+  add('bridge.unimport', {
+    arguments: { bridge: BRIDGE, name: ['<export>', 'name of the import'] },
+    loadInput: async () => (await load()).checkUnimport,
+    sentence: (_, { bridge, name }) => `${name} of ${bridge} is no longer imported.`,
+  }).addOption(yes())
 }
 
 function addStores(add: AddPlainCommand<Commands>): void {

@@ -1,19 +1,13 @@
-/** The actions and the output of `mycelium ceph`. */
-import { EXIT_OK, UsageError } from '@mycelium/component'
-import {
-  type Action,
-  type NodeOptions,
-  pathsOf,
-  readPassword,
-  renderTable,
-} from '@mycelium/component/cli'
+/** The input and the output of `mycelium ceph`. */
+import { UsageError } from '@mycelium/component'
+import { type CommandContext, readPassword, renderTable } from '@mycelium/component/cli'
 import { KEY } from '../core/cluster.ts'
-import { type CephView, execute } from './commands.ts'
+import type { CephView } from './commands.ts'
 import { describeCluster } from './describe.ts'
 import { credentialsIn } from './keyring.ts'
 
 /** The options of `ceph add`. */
-export interface CephOptions extends NodeOptions {
+export interface CephOptions {
   readonly monitors: string[]
   readonly pool: string
   readonly user?: string
@@ -21,18 +15,17 @@ export interface CephOptions extends NodeOptions {
   readonly allow?: string[]
 }
 
-export const addCluster: Action<CephOptions> = async (typed, context) => {
-  const { monitors, pool, allow, keyFile: file } = typed
+export async function readCluster(given: CephOptions, context: CommandContext) {
+  const { monitors, pool, allow, keyFile: file } = given
   if (KEY.test(file ?? '')) throw new UsageError('--key-file takes a path, not the key itself')
   const secret = await readPassword({ what: 'key', flag: '--key-file', file }, context)
-  const input = { monitors, pool, allow, ...credentialsIn(secret.reveal(), typed.user) }
-  const view = await execute('ceph.add', input, { paths: pathsOf(typed), signal: context.signal })
-  context.result('mycelium.ceph.add/1', view, () => [
-    `Ceph is added: ${describeCluster(view)}`,
-    context.typed('Use it: mycelium volume create NAME --size 10G --engine ceph'),
-  ])
-  return EXIT_OK
+  return { monitors, pool, allow, ...credentialsIn(secret.reveal(), given.user) }
 }
+
+export const addedLines = (view: CephView, typed: CommandContext['typed']): string[] => [
+  `Ceph is added: ${describeCluster(view)}`,
+  typed('Use it: mycelium volume create NAME --size 10G --engine ceph'),
+]
 
 export function clusterLines(view: CephView): readonly string[] {
   const nodes = view.nodes.map(({ node, name = node, state }) =>

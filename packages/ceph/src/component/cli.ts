@@ -1,11 +1,5 @@
 import { nodeNameOrId } from '@mycelium/component'
-import {
-  type AddCommand,
-  addNodeOptions,
-  checkArgument,
-  plainCommands,
-} from '@mycelium/component/cli'
-import type { CephOptions } from './cli-actions.ts'
+import { type AddCommand, checkArgument, plainCommands } from '@mycelium/component/cli'
 import { CEPH_COMMANDS } from './commands.ts'
 
 const listOf = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean)
@@ -16,7 +10,12 @@ const monitorsOf = (text: string): string[] =>
 /** Adds `mycelium ceph`. */
 export const addCeph: AddCommand = (program, act) => {
   const ceph = program.command('ceph').description('Store volumes in an existing Ceph cluster')
-  addNodeOptions(ceph.command('add').description(CEPH_COMMANDS['ceph.add'].summary))
+  const load = () => import('./cli-actions.ts')
+  const add = plainCommands(ceph, act, CEPH_COMMANDS)
+  add('ceph.add', {
+    loadInput: async () => (await load()).readCluster,
+    loadLines: async () => (await load()).addedLines,
+  })
     .requiredOption(
       '--monitors <hosts>',
       'comma-separated monitors, as HOST or HOST:PORT',
@@ -30,13 +29,7 @@ export const addCeph: AddCommand = (program, act) => {
       'comma-separated list of all nodes that get the key besides full nodes',
       (text) => listOf(text).map((node) => checkArgument(node, nodeNameOrId)),
     )
-    .action(
-      act(async (options: CephOptions, context) =>
-        (await import('./cli-actions.ts')).addCluster(options, context),
-      ),
-    )
-  const add = plainCommands(ceph, act, CEPH_COMMANDS)
-  add('ceph.show', { loadLines: async () => (await import('./cli-actions.ts')).clusterLines })
+  add('ceph.show', { loadLines: async () => (await load()).clusterLines })
   add('ceph.remove', {
     lines: () => [
       'Ceph is removed from this network. Its key stays valid until you run ceph auth rm.',

@@ -1,12 +1,5 @@
 /** The schemas of the daemon's commands for Ceph. */
-import {
-  type Client,
-  clientOf,
-  type CommandSpecs,
-  nameOfNode,
-  nodeId,
-  nothing,
-} from '@mycelium/component'
+import { type CommandSpecs, nameOfNode, nodeId, nothing } from '@mycelium/component'
 import * as z from 'zod'
 import { KEY, MONITOR, NAME } from '../core/cluster.ts'
 
@@ -88,6 +81,3 @@ export const CEPH_COMMANDS = {
     output: nothing,
   },
 } as const satisfies CommandSpecs
-
-/** Sends a command for Ceph to the daemon. */
-export const execute: Client<typeof CEPH_COMMANDS> = clientOf(CEPH_COMMANDS)

@@ -1,13 +1,15 @@
 /** Generates the command line of a plain command, which sends one request and prints the answer. */
 import { Argument, type Command, Option } from 'commander'
 import type * as z from 'zod'
+import type { AskOptions } from '../client/ask.ts'
 import { clientOf } from '../client/client.ts'
 import type { CommandSpec, CommandSpecs, OptionsOf, ResultOf } from '../commands/command-spec.ts'
 import { EXIT_FAILED, EXIT_OK } from '../constants.ts'
+import { type ActionContext, commandAction } from './actions.ts'
 import { checkArgument } from './checked-argument.ts'
 import type { Act, CommandContext } from './context.ts'
 import { addDefaultCommand } from './default-command.ts'
-import { addNodeOptions, type NodeOptions, pathsOf } from './node-options.ts'
+import { addNodeOptions } from './node-options.ts'
 import { renderTable } from './table.ts'
 
 /** A positional argument, such as `['<name>', 'VM name']`. With a schema, it is checked at once. */
@@ -25,6 +27,12 @@ export interface PlainTable<Result> {
   /** The sentence that replaces a table without rows. */
   readonly none?: string
 }
+
+/** Returns a command's input. It may read files, ask the user, and send other requests first. */
+export type PlainInput<Spec extends CommandSpec, Given = OptionsOf<Spec>> = (
+  given: Given,
+  context: ActionContext,
+) => OptionsOf<Spec> | Promise<OptionsOf<Spec>>
 
 /** Returns the lines that people get for a result. */
 export type PlainLines<Spec extends CommandSpec> = (
@@ -52,6 +60,10 @@ export interface PlainCommand<Spec extends CommandSpec, Given = OptionsOf<Spec>>
   readonly options?: readonly PlainOption[]
   /** Returns the command's input. @default the arguments and options as they are */
   readonly input?: (given: Given) => OptionsOf<Spec>
+  /** Imports a function that replaces `input`, when the command runs. */
+  readonly loadInput?: () => Promise<PlainInput<Spec, Given>>
+  /** Returns how long the daemon may stay silent, in ms. @default as for any request */
+  readonly silenceMs?: (input: OptionsOf<Spec>) => number
   /** The name of the result's schema. @default `mycelium.NAME/1` */
   readonly schema?: string
   /** Returns what programs get. @default the result */
@@ -75,6 +87,8 @@ export type AddPlainCommand<Specs extends CommandSpecs> = <
 ) => Command
 
 type AnyCommand = PlainCommand<CommandSpec>
+type Send = (name: string, input: OptionsOf<CommandSpec>, init: SendInit) => Promise<unknown>
+type SendInit = ActionContext & AskOptions
 
 /** Returns a function that adds plain commands to a group, or to the program itself. */
 export function plainCommands<Specs extends CommandSpecs>(
@@ -86,8 +100,9 @@ export function plainCommands<Specs extends CommandSpecs>(
     const { word = name.replace(/.*\./, ''), alias, isDefault } = plain
     const command = isDefault ? addDefaultCommand(group, word) : group.command(word)
     if (alias !== undefined) command.alias(alias)
+    const send = specs[name]?.isStreamed ? sendStreamed : clientOf<CommandSpecs>(specs)
     // SAFETY: its functions get the input and the result of their own command.
-    definePlainCommand(command, act, { specs, name }, plain as unknown as AnyCommand)
+    definePlainCommand(command, act, { specs, name, send }, plain as unknown as AnyCommand)
     return command
   }
 }
@@ -96,7 +111,7 @@ export function plainCommands<Specs extends CommandSpecs>(
 export function definePlainCommand(
   command: Command,
   act: Act,
-  { specs, name }: { readonly specs: CommandSpecs; readonly name: string },
+  { specs, name, send = clientOf(specs) }: { specs: CommandSpecs; name: string; send?: Send },
   plain: AnyCommand,
 ): void {
   command.description(plain.description ?? specs[name]?.summary ?? '')
@@ -109,25 +124,38 @@ export function definePlainCommand(
     resultSchema: plain.schema ?? `mycelium.${name}/1`,
   })
   addNodeOptions(command).action(
-    act(async (options: NodeOptions, { signal, offline, result, typed }) => {
+    commandAction(act, async (options, context) => {
       const { dataDir: _data, configDir: _config, loginContext: _login, ...flags } = options
       const given = { ...argumentsOf(command, positional), ...flags }
-      const input = plain.input?.(given) ?? given
+      const inputOf = plain.input ?? (await plain.loadInput?.())
+      const input = (await inputOf?.(given, context)) ?? given
       const lines = plain.lines ?? (await plain.loadLines?.())
-      const answer = await clientOf(specs)(name, input, {
-        paths: pathsOf(options),
-        signal,
-        offline,
-      })
+      const patience = plain.silenceMs && { silenceMs: plain.silenceMs(input) }
+      const answer = await send(name, input, { ...context, ...patience })
       const value = plain.value?.(answer, input) ?? (answer as object)
-      result(resultSchema, value, () => [
-        ...(plain.sentence ? [typed(plain.sentence(answer, input))] : []),
-        ...(plain.table ? tableOf(plain.table, answer, typed) : []),
-        ...(lines?.(answer, typed, input) ?? []),
-      ])
+      const { typed } = context
+      context.result(resultSchema, value, () => {
+        const first = [
+          ...(plain.sentence ? [typed(plain.sentence(answer, input))] : []),
+          ...(plain.table ? tableOf(plain.table, answer, typed) : []),
+        ]
+        const last = lines?.(answer, typed, input) ?? []
+        // A copy would lose the mark of `asRaw`.
+        return first.length === 0 ? last : [...first, ...last]
+      })
       return plain.isFailure?.(answer) ? EXIT_FAILED : EXIT_OK
     }),
   )
+}
+
+/** Runs a streamed command, and prints its messages `{ type: 'progress', line }` as notes. */
+const sendStreamed: Send = async (name, input, init) => {
+  const { converse } = await import('../conversation.ts')
+  const onMessage = (message: unknown): void => {
+    const { type, line } = message as { readonly type?: string; readonly line: string }
+    if (type === 'progress') init.note(line)
+  }
+  return await converse(init.paths.socket, { name, input }, { ...init, onMessage })
 }
 
 function optionOf([flags, help, parse, standard]: Exclude<PlainOption, Option>): Option {

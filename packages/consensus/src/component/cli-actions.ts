@@ -1,6 +1,5 @@
 /** The actions and the output of the consensus commands. */
 import {
-  type ClientInit,
   clientOf,
   EXIT_NOT_READY,
   EXIT_OK,
@@ -9,9 +8,9 @@ import {
   UsageError,
 } from '@mycelium/component'
 import {
+  type ActionContext,
+  type CommandAction,
   type CommandContext,
-  type NodeOptions,
-  pathsOf,
   readBounded,
   renderTable,
   writeNewFile,
@@ -20,18 +19,8 @@ import { namesOfNodes, withNodeNames } from '@mycelium/component/core'
 import { execute, type CommandInput, type CommandResult, type ProposalStatus } from './commands.ts'
 import { ROTATED, shortOf } from './terms.ts'
 
-type Action<Options = object> = (
-  options: NodeOptions & Options,
-  context: CommandContext,
-  command: { readonly args: readonly string[]; name(): string },
-) => Promise<number>
-
 type Namer = (what: string) => string
 
-const initOf = (options: NodeOptions, { signal }: CommandContext): ClientInit => ({
-  paths: pathsOf(options),
-  signal,
-})
 const dateOf = (unixMs: number): string => `${new Date(unixMs).toISOString().slice(0, 16)}Z`
 
 function nodeIn(text = ''): string {
@@ -43,21 +32,20 @@ function nodeIn(text = ''): string {
  * Returns a function that writes the nodes in a proposal as `NAME (ID)`. Names are not decided by a
  * quorum, so whoever approves a proposal must see the id.
  */
-async function namerOf(options: NodeOptions, context: CommandContext): Promise<Namer> {
+async function namerOf(context: ActionContext): Promise<Namer> {
   if (!context.isForPeople) return (what) => what
-  const { members } = await clientOf(NODE_COMMANDS)('nodes', {}, initOf(options, context))
+  const { members } = await clientOf(NODE_COMMANDS)('nodes', {}, context)
   const both = [...namesOfNodes(members)].map(
     ([node, name]) => [node, `${name} (${node})`] as const,
   )
   return (what) => withNodeNames(what, new Map(both))
 }
 
-export const propose: Action<{ readonly light?: true }> = async (options, context, command) => {
-  const change = changeIn(command.name(), command.args, !options.light)
-  const named = await namerOf(options, context)
-  const result = await execute('propose', { change }, initOf(options, context))
+export const propose: CommandAction<{ light?: true }> = async (options, context, args, command) => {
+  const change = changeIn(command.name(), args, !options.light)
+  const named = await namerOf(context)
+  const result = await execute('propose', { change }, context)
   context.result('mycelium.proposal/1', result, () => linesOf(result, named, context))
-  return EXIT_OK
 }
 
 function changeIn(
@@ -75,12 +63,11 @@ function changeIn(
   throw new UsageError(`the key is ${ROTATED.join(' or ')}, not '${first}'`)
 }
 
-export const vote: Action = async (options, context, command) => {
+export const vote: CommandAction = async (_, context, [id = ''], command) => {
   const name = command.name() === 'approve' ? 'approve' : 'reject'
-  const named = await namerOf(options, context)
-  const result = await execute(name, { id: command.args[0] ?? '' }, initOf(options, context))
+  const named = await namerOf(context)
+  const result = await execute(name, { id }, context)
   context.result('mycelium.proposal/1', result, () => linesOf(result, named, context))
-  return EXIT_OK
 }
 
 function linesOf(
@@ -108,9 +95,9 @@ function stateOf(proposal: ProposalStatus, quorum: number): string {
   return `${Math.min(approvedBy.length, quorum)} of ${quorum} approvals${against}`
 }
 
-export const listDecisions: Action<{ readonly last: number }> = async (options, context) => {
-  const named = await namerOf(options, context)
-  const result = await execute('decisions.list', { last: options.last }, initOf(options, context))
+export const listDecisions: CommandAction<{ readonly last: number }> = async (options, context) => {
+  const named = await namerOf(context)
+  const result = await execute('decisions.list', { last: options.last }, context)
   const { status, message, policies, proposals } = result
   const rows = proposals.map((one) => [
     shortOf(one.id),
@@ -130,13 +117,11 @@ export const listDecisions: Action<{ readonly last: number }> = async (options, 
     '',
     context.typed(next),
   ])
-  return EXIT_OK
 }
 
-export const refound: Action<{ readonly without?: string[]; readonly yes?: true }> = async (
-  options,
-  context,
-) => {
+type RefoundOptions = { readonly without?: string[]; readonly yes?: true }
+
+export const refound: CommandAction<RefoundOptions> = async (options, context) => {
   const without = (options.without ?? []).flatMap((list) => list.split(',')).map(nodeIn)
   if (!options.yes) {
     throw new UsageError(
@@ -144,7 +129,7 @@ export const refound: Action<{ readonly without?: string[]; readonly yes?: true 
         'If they are lost for good, add --yes',
     )
   }
-  const result = await execute('decisions.refound', { without }, initOf(options, context))
+  const result = await execute('decisions.refound', { without }, context)
   const { status, founders } = result
   context.result('mycelium.decisions.refound/1', result, () =>
     status
@@ -154,8 +139,9 @@ export const refound: Action<{ readonly without?: string[]; readonly yes?: true 
   return status ? EXIT_OK : EXIT_NOT_READY
 }
 
-export const showTrust: Action = async (options, context, { args }) => {
-  const result = await execute('trust', { node: nodeIn(args[0]) }, initOf(options, context))
+export const checkNode = ({ node }: { readonly node: string }) => ({ node: nodeIn(node) })
+
+export function trustLines(result: CommandResult<'trust'>, typed: CommandContext['typed']) {
   const rows = result.events.map(({ at, height, points, cause, certificate }) => [
     dateOf(at),
     String(height),
@@ -164,45 +150,35 @@ export const showTrust: Action = async (options, context, { args }) => {
     certificate ? `${shortOf(certificate.id)}, signed by ${certificate.signers.length}` : '',
   ])
   const head = ['WHEN', 'HEIGHT', 'CAUSE', 'TRUST', 'CERTIFICATE']
-  context.result('mycelium.trust/1', result, () => [
-    context.typed(`${result.node}: ${result.message}`),
+  return [
+    typed(`${result.node}: ${result.message}`),
     ...(rows.length > 0
       ? ['', ...renderTable(head, rows), '', '-o json has the certificates']
       : []),
-  ])
-  return EXIT_OK
+  ]
 }
 
-export const exportEvidence: Action = async (options, context, { args: [id = '', file = '-'] }) => {
-  const { log, text } = await execute('evidence.export', { id }, initOf(options, context))
+export const exportEvidence: CommandAction = async (_, context, [id = '', file = '-']) => {
+  const { log, text } = await execute('evidence.export', { id }, context)
   const schema = 'mycelium.evidence.export/1'
-  if (file === '-') {
-    context.result(schema, { log, text }, () => text.split('\n'))
-    return EXIT_OK
-  }
+  if (file === '-') return context.result(schema, { log, text }, () => text.split('\n'))
   await writeNewFile(file, () => Promise.resolve(Buffer.from(`${text}\n`)))
   context.result(schema, { log, file }, () => [
     `the evidence is in ${file}, which holds no secret`,
     `on any machine: mycelium evidence check FILE --log ${log}`,
   ])
-  return EXIT_OK
 }
 
-export const checkEvidence: Action<{ readonly log?: string }> = async (
-  options,
-  context,
-  command,
-) => {
+export const checkEvidence: CommandAction<{ log?: string }> = async ({ log }, context, args) => {
   const { EVIDENCE_FILE_BYTES_MAX: bytesMax, checkEvidenceFile } =
     await import('./evidence-file.ts')
-  const bytes = await readBounded({ file: command.args[0] ?? '', what: 'evidence', bytesMax })
-  const verdict = checkEvidenceFile(bytes, options.log)
+  const bytes = await readBounded({ file: args[0] ?? '', what: 'evidence', bytesMax })
+  const verdict = checkEvidenceFile(bytes, log)
   const caution = 'anybody can found a log: compare this id with that of mycelium decisions there'
   context.result('mycelium.evidence.check/1', verdict, () => [
     ...verdict.against.map((node) => `proven   ${node} ${verdict.what}`),
     `network  ${verdict.network}`,
     `log      ${verdict.log}`,
-    ...(options.log === undefined ? [`         ${caution}`] : []),
+    ...(log === undefined ? [`         ${caution}`] : []),
   ])
-  return EXIT_OK
 }

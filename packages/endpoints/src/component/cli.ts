@@ -1,13 +1,11 @@
 import { setImmediate } from 'node:timers/promises'
-import { EXIT_OK } from '@mycelium/component'
 import {
   type AddCommand,
   addNodeOptions,
   checkArgument,
-  type CommandContext,
+  commandAction,
+  type CommandAction,
   integer,
-  type NodeOptions,
-  pathsOf,
   plainCommands,
   renderTable,
 } from '@mycelium/component/cli'
@@ -23,7 +21,7 @@ import {
 
 type Endpoint = CommandResult<'endpoint.list'>['endpoints'][number]
 
-interface OpenOptions extends NodeOptions {
+interface OpenOptions {
   readonly listen: string
   readonly http?: true
   readonly strategy: (typeof ENDPOINT_STRATEGIES)[number]
@@ -58,11 +56,7 @@ export const addEndpoint: AddCommand = (program, act) => {
       integer(1, 3_600),
       10,
     )
-  addNodeOptions(open).action(
-    act(async (options: OpenOptions, context) => {
-      return await openEndpoint(options, context, checkArgument(open.args[0] ?? '', serviceName))
-    }),
-  )
+  addNodeOptions(open).action(commandAction(act, openEndpoint))
   const add = plainCommands(endpoint, act, ENDPOINTS_COMMANDS)
   add('endpoint.list', {
     isDefault: true,
@@ -78,16 +72,12 @@ export const addEndpoint: AddCommand = (program, act) => {
   })
 }
 
-async function openEndpoint(
-  options: OpenOptions,
-  context: CommandContext,
-  service: string,
-): Promise<number> {
+const openEndpoint: CommandAction<OpenOptions> = async (options, context, [given = '']) => {
+  const service = checkArgument(given, serviceName)
   const { listen, strategy, policy, timeout: timeoutSeconds } = options
   const protocol = options.http === true ? 'http' : 'tcp'
   const input = { service, listen, protocol, strategy, policy, timeoutSeconds } as const
-  const init = { paths: pathsOf(options), signal: context.signal }
-  const result = await execute('endpoint.open', input, init)
+  const result = await execute('endpoint.open', input, context)
   const { id, address, instances } = result
   const count = `${instances} ${instances === 1 ? 'instance' : 'instances'}`
   context.result('mycelium.endpoint.open/1', result, () => [
@@ -99,9 +89,8 @@ async function openEndpoint(
   await setImmediate() // a failed write is reported a moment later
   if (context.signal.aborted) {
     // Nobody has seen the endpoint's ID, so close it again.
-    await execute('endpoint.close', { id }, { paths: init.paths })
+    await execute('endpoint.close', { id }, { paths: context.paths })
   }
-  return EXIT_OK
 }
 
 function renderEndpoints(endpoints: readonly Endpoint[]): readonly string[] {

@@ -1,12 +1,11 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { clientOf, codeOf, ExistsError, EXIT_OK, UsageError } from '@mycelium/component'
+import { clientOf, codeOf, ExistsError, UsageError } from '@mycelium/component'
 import {
   type AddCommand,
   addNodeOptions,
-  type CommandContext,
-  type NodeOptions,
-  pathsOf,
+  commandAction,
+  type CommandAction,
   plainCommands,
   yesOption,
 } from '@mycelium/component/cli'
@@ -34,9 +33,7 @@ export const addEtcd: AddCommand = (program, act) => {
     .description('Issue a client certificate for the etcd API of all nodes')
     .argument('<name>', 'client name')
     .argument('<directory>', 'new directory for ca.crt, client.crt and client.key')
-  addNodeOptions(admitting).action(
-    act((options: NodeOptions, context) => admit(admitting.args, options, context)),
-  )
+  addNodeOptions(admitting).action(commandAction(act, admit))
   add('etcd.revoke', {
     description: "Revoke an etcd client's access and close its connections",
     arguments: { name: ['<name>', 'client name'] },
@@ -55,11 +52,7 @@ export const addEtcd: AddCommand = (program, act) => {
 }
 
 /** Creates the directory first, so that no client is admitted whose key cannot be written. */
-async function admit(
-  [name = '', given = '']: readonly string[],
-  options: NodeOptions,
-  context: CommandContext,
-): Promise<number> {
+const admit: CommandAction = async (_, context, [name = '', given = '']) => {
   const folder = resolve(given)
   await mkdir(folder, { mode: 0o700 }).catch((cause: Error) => {
     if (codeOf(cause) === 'EEXIST') throw new ExistsError(folder, { cause })
@@ -71,8 +64,7 @@ async function admit(
     key: join(folder, 'client.key'),
   }
   try {
-    const init = { paths: pathsOf(options), signal: context.signal }
-    const credentials = await clientOf(ETCD_COMMANDS)('etcd.admit', { name }, init)
+    const credentials = await clientOf(ETCD_COMMANDS)('etcd.admit', { name }, context)
     for (const part of ['ca', 'cert', 'key'] as const) {
       await writeFile(files[part], credentials[part], { mode: 0o600, flush: true })
     }
@@ -83,5 +75,4 @@ async function admit(
   context.result('mycelium.etcd.admit/1', { name, files }, () => [
     `${name} is admitted: ca.crt, client.crt and client.key are in ${folder}`,
   ])
-  return EXIT_OK
 }

@@ -1,13 +1,12 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { clientOf, EXIT_OK, KUBERNETES_DROP_IN_PATH, type OptionsOf } from '@mycelium/component'
+import { clientOf, KUBERNETES_DROP_IN_PATH, type OptionsOf } from '@mycelium/component'
 import {
   type AddCommand,
   addNodeOptions,
+  commandAction,
   integer,
   internalOf,
-  type NodeOptions,
-  pathsOf,
   plainCommands,
   printVerbatim,
   renderTable,
@@ -17,7 +16,7 @@ import type { Command } from 'commander'
 import { type Commands, KUBERNETES_COMMANDS, type Status } from './commands.ts'
 import type { SandboxDeps } from './service-sandbox.ts'
 
-interface Options extends NodeOptions {
+interface Options {
   readonly name?: string
   readonly agent?: boolean
   readonly expose?: boolean
@@ -47,12 +46,10 @@ export const addKubernetes: AddCommand = (program, act) => {
     inputOf: (options: Options) => OptionsOf<Commands[Name]>,
   ): void => {
     addNodeOptions(command.description(KUBERNETES_COMMANDS[name].summary)).action(
-      act(async (options: Options, context) => {
-        const init = { paths: pathsOf(options), signal: context.signal }
-        const ask = () => clientOf(KUBERNETES_COMMANDS)(name, inputOf(options), init)
-        const result = await askWithUnit(name, ask, { ...context, ...init })
+      commandAction(act, async (options: Options, context) => {
+        const ask = () => clientOf(KUBERNETES_COMMANDS)(name, inputOf(options), context)
+        const result = await askWithUnit(name, ask, context)
         context.result(`mycelium.${name}/1`, result, () => linesOf(result, context.typed))
-        return EXIT_OK
       }),
     )
   }
@@ -117,7 +114,6 @@ async function askWithUnit<Result>(
 const addSupervisor: AddCommand = (program, act) => {
   internalOf(program)
     .command('kubernetes-warden')
-    .exitOverride()
     .requiredOption('--folder <path>')
     .requiredOption(
       '--until <ms>',
@@ -125,10 +121,9 @@ const addSupervisor: AddCommand = (program, act) => {
       integer(1, Number.MAX_SAFE_INTEGER),
     )
     .action(
-      act(async (init: { readonly folder: string; readonly until: number }) => {
+      commandAction(act, async (init: { readonly folder: string; readonly until: number }) => {
         const ended = serveUntilEnd({ isDetached: true })
         await (await import('./supervisor.ts')).runSupervisor(init, ended)
-        return EXIT_OK
       }),
     )
 }

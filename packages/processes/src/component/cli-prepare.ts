@@ -1,6 +1,10 @@
 /** Prepares modules for `process run` and `process prepare`. */
-import { EXIT_OK } from '@mycelium/component'
-import { type CommandContext, readBounded, writeNewFile } from '@mycelium/component/cli'
+import {
+  type CommandAction,
+  type CommandContext,
+  readBounded,
+  writeNewFile,
+} from '@mycelium/component/cli'
 import { MODULE_BYTES_MAX } from '../constants.ts'
 import { prepareModule } from '../program/prepare-module.ts'
 
@@ -20,14 +24,10 @@ export async function prepareAloud(
   }
 }
 
-export async function prepareFile(
-  { file, target }: { readonly file: string; readonly target: string },
-  context: CommandContext,
-): Promise<number> {
+export const prepareFile: CommandAction = async (_, context, [file = '', target = '']) => {
   const source = await readBounded({ file, what: 'the module', bytesMax: MODULE_BYTES_MAX })
   await writeNewFile(target, () => prepareAloud(source, context))
   context.result('mycelium.process.prepare/1', { file: target }, () => [
     `${target} is ready to run.`,
   ])
-  return EXIT_OK
 }

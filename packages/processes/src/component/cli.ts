@@ -3,6 +3,7 @@ import {
   addNodeOptions,
   type AddPlainCommand,
   integer,
+  lazyActions,
   mebibytes,
   plainCommands,
   printVerbatim,
@@ -10,7 +11,6 @@ import {
 } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import { COMPUTE_MS_DEFAULT, COMPUTE_MS_MAX, MEMORY_BYTES_MAX } from '../constants.ts'
-import type { ACTIONS } from './cli-actions.ts'
 import { PROCESS_COMMANDS } from './commands.ts'
 
 const MEMORY_MIB_MAX = MEMORY_BYTES_MAX / 2 ** 20
@@ -27,16 +27,11 @@ export const addProcess: AddCommand = (program, act) => {
   const group = program
     .command('process')
     .description('Run WASI programs on three nodes in lock-step')
-  const add = (verb: keyof typeof ACTIONS): Command => {
-    const command = group.command(verb)
-    return addNodeOptions(command.description(PROCESS_COMMANDS[`process.${verb}`].summary)).action(
-      act(async (options: object, context) => {
-        const { ACTIONS } = await import('./cli-actions.ts')
-        // SAFETY: each command declares the arguments and options that its action reads.
-        return await ACTIONS[verb](command.args as never, options as never, context)
-      }),
-    )
-  }
+  const run = lazyActions(act, () => import('./cli-actions.ts'))
+  const add = (verb: 'run' | 'attach' | 'logs'): Command =>
+    addNodeOptions(group.command(verb))
+      .description(PROCESS_COMMANDS[`process.${verb}`].summary)
+      .action(run(verb))
   const addPlain = plainCommands(group, act, PROCESS_COMMANDS)
   addPlain('process.list', {
     isDefault: true,
@@ -64,12 +59,7 @@ export const addProcess: AddCommand = (program, act) => {
     .description('Prepare a module once, so that it starts without the wait')
     .argument('<module>', MODULE_HELP)
     .argument('<prepared>', 'the new file')
-    .action((file: string, target: string, ...rest: unknown[]) =>
-      act(async (_, context) => {
-        const { prepareFile } = await import('./cli-prepare.ts')
-        return await prepareFile({ file, target }, context)
-      })(...rest),
-    )
+    .action(lazyActions(act, () => import('./cli-prepare.ts'))('prepareFile'))
   printVerbatim(add('attach').argument(...NAME))
     .option('-f, --follow', 'stay attached after the end of the input')
     .option('--close', "pass the end of the input on, and wait for the process's exit")

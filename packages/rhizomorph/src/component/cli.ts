@@ -1,16 +1,16 @@
 import { setTimeout } from 'node:timers/promises'
-import { EXIT_OK, nodeNameOrId } from '@mycelium/component'
+import { nodeNameOrId } from '@mycelium/component'
 import {
   type AddCommand,
   addNodeOptions,
   checkArgument,
-  type CommandContext,
+  commandAction,
+  type CommandAction,
   integer,
-  type NodeOptions,
-  pathsOf,
+  plainCommands,
   renderTable,
 } from '@mycelium/component/cli'
-import { execute, type CommandResult } from './commands.ts'
+import { type CommandResult, execute, LINKS_COMMANDS } from './commands.ts'
 
 /** The interval between the two samples from which a rate is computed. */
 const RATE_MS = 1_000
@@ -23,9 +23,6 @@ interface Rates extends Link {
   readonly sentPerSecond: number
   readonly receivedPerSecond: number
 }
-interface BenchOptions extends NodeOptions {
-  readonly seconds: number
-}
 
 /** Adds `mycelium links` and `mycelium bench net`. */
 export const addLinks: AddCommand = (program, act) => {
@@ -33,34 +30,24 @@ export const addLinks: AddCommand = (program, act) => {
     .command('links')
     .description('List links to other nodes and their throughput')
     .argument('[peer]', 'node name or ID, as shown by mycelium nodes (default: all nodes)')
-  addNodeOptions(links).action(
-    act(async (options: NodeOptions, context) => await showLinks(options, context, links.args[0])),
-  )
+  addNodeOptions(links).action(commandAction(act, showLinks))
   const bench = program.command('bench').description('Benchmark a running network')
-  const net = bench
-    .command('net')
-    .description('Measure the links to a node, singly and combined, against plain TCP')
-    .argument('<peer>', 'node name or ID, as shown by mycelium nodes')
-    .option('--seconds <number>', 'duration of each measurement', integer(1, 10), 2)
-  addNodeOptions(net).action(
-    act(async (options: BenchOptions, context) => {
-      return await benchNet(options, context, net.args[0] ?? '')
-    }),
-  )
+  const add = plainCommands(bench, act, LINKS_COMMANDS)
+  add('bench.net', {
+    description: 'Measure the links to a node, singly and combined, against plain TCP',
+    arguments: { node: ['<peer>', 'node name or ID, as shown by mycelium nodes', nodeNameOrId] },
+    options: [['--seconds <number>', 'duration of each measurement', integer(1, 10), 2]],
+    silenceMs: ({ seconds = 0 }) => RESPONSE_MS + 20 * seconds * 1_000,
+    table: { head: ['OVER', 'NAME', 'RATE', 'BESIDE TCP', 'RTT'], rows: benchRows },
+  })
 }
 
-async function showLinks(
-  options: NodeOptions,
-  context: CommandContext,
-  node: string | undefined,
-): Promise<number> {
-  const { signal } = context
-  const init = { paths: pathsOf(options), signal }
+const showLinks: CommandAction = async (_, context, [node]) => {
   const input = node === undefined ? {} : { node: checkArgument(node, nodeNameOrId) }
-  const before = await execute('links.list', input, init)
+  const before = await execute('links.list', input, context)
   const start = performance.now()
-  if (before.links.length > 0) await setTimeout(RATE_MS, undefined, { signal })
-  const { links, failed, ...ports } = await execute('links.list', input, init)
+  if (before.links.length > 0) await setTimeout(RATE_MS, undefined, { signal: context.signal })
+  const { links, failed, ...ports } = await execute('links.list', input, context)
   const seconds = (performance.now() - start) / 1_000
   const rates = links.map((link) => {
     const last = before.links.find((other) => isSame(link, other))
@@ -75,7 +62,6 @@ async function showLinks(
     ...failed.map(renderFailed),
     ...(rates.length + failed.length === 0 ? ['no channel is open: links are made on demand'] : []),
   ])
-  return EXIT_OK
 }
 
 function renderRates(rates: readonly Rates[]): readonly string[] {
@@ -108,32 +94,15 @@ function isSame(one: Link, other: Link): boolean {
   return one.channel === other.channel && one.link === other.link
 }
 
-async function benchNet(
-  { seconds, ...options }: BenchOptions,
-  context: CommandContext,
-  node: string,
-): Promise<number> {
-  const silenceMs = RESPONSE_MS + 20 * seconds * 1_000
-  const init = { paths: pathsOf(options), signal: context.signal, silenceMs }
-  const { rows } = await execute(
-    'bench.net',
-    { node: checkArgument(node, nodeNameOrId), seconds },
-    init,
-  )
+function benchRows({ rows }: CommandResult<'bench.net'>): string[][] {
   const plain = rows.find(({ kind }) => kind === 'tcp')?.bytesPerSecond
-  context.result('mycelium.bench.net/1', { rows }, () =>
-    renderTable(
-      ['OVER', 'NAME', 'RATE', 'BESIDE TCP', 'RTT'],
-      rows.map(({ kind, name, bytesPerSecond, rttMs }) => [
-        kind === 'tcp' ? 'plain TCP' : kind === 'all' ? 'all links' : 'one link',
-        name,
-        renderRate(bytesPerSecond),
-        plain === undefined ? '' : (bytesPerSecond / plain).toFixed(2),
-        rttMs === undefined ? '' : `${rttMs.toFixed(2)} ms`,
-      ]),
-    ),
-  )
-  return EXIT_OK
+  return rows.map(({ kind, name, bytesPerSecond, rttMs }) => [
+    kind === 'tcp' ? 'plain TCP' : kind === 'all' ? 'all links' : 'one link',
+    name,
+    renderRate(bytesPerSecond),
+    plain === undefined ? '' : (bytesPerSecond / plain).toFixed(2),
+    rttMs === undefined ? '' : `${rttMs.toFixed(2)} ms`,
+  ])
 }
 
 function renderRate(bytesPerSecond: number): string {

@@ -1,11 +1,9 @@
 /** The actions and the output of `mycelium volume`. */
 import { resolve } from 'node:path'
-import { EXIT_OK, NotReadyError, type Paths, UsageError } from '@mycelium/component'
+import { NotReadyError, UsageError } from '@mycelium/component'
 import {
-  type Action,
+  type CommandAction,
   type CommandContext,
-  type NodeOptions,
-  pathsOf,
   type PlainLines,
   renderDuration,
   renderTable,
@@ -18,10 +16,8 @@ import { type EngineName, execute, type VOLUME_COMMANDS, type VolumeView } from 
 import { parseSize, renderBehind, renderSize } from './sizes.ts'
 import type { VolumeChange } from './volumes.ts'
 
-/** The arguments and options of the `volume` subcommands that are not plain. */
-export interface VolumeArguments extends NodeOptions, Omit<VolumeChange, 'rules'>, PlacementRules {
-  readonly name: string
-  readonly folder: string | undefined
+/** The options of the `volume` subcommands that are not plain. */
+interface VolumeOptions extends Omit<VolumeChange, 'rules'>, PlacementRules {
   readonly size?: string
   readonly copiesMin?: number
   readonly class?: DataClass
@@ -41,107 +37,98 @@ const PREPARED = {
   foreign: '',
 }
 
-const at = (
-  typed: VolumeArguments,
-  { signal }: CommandContext,
-): { paths: Paths; signal: AbortSignal } => ({
-  paths: pathsOf(typed),
-  signal,
-})
+type Action = CommandAction<VolumeOptions>
 
-function say(
-  context: CommandContext,
-  verb: string,
-  value: object,
-  lines: readonly string[],
-): number {
+function say(context: CommandContext, verb: string, value: object, lines: readonly string[]): void {
   context.result(`mycelium.volume.${verb}/1`, value, () => lines.map((line) => context.typed(line)))
-  return EXIT_OK
 }
 
-export const ACTIONS = {
-  async create(typed, context) {
-    const { name, size = '', copies, copiesMin, class: dataClass, encrypt, on, allow } = typed
-    const input = {
-      name,
-      sizeBytes: parseSize(size),
-      copies,
-      copiesMin,
-      dataClass,
-      encrypt,
-      on,
-      allow,
-      rules: rulesIn(typed),
-      engine: typed.engine,
-    }
-    const view = await execute('volume.create', input, at(typed, context))
-    // A daemon of an older release ignores the field.
-    if (typed.engine === 'ceph' && view.engine !== 'ceph') {
-      throw new NotReadyError(`the daemon's release has no Ceph, so volume ${name} is embedded`, {
-        fix: 'update and restart the daemon',
-      })
-    }
-    for (const warning of view.warnings ?? []) context.note(`Warning: ${warning}`)
-    const how = view.isEncrypted ? ', encrypted' : ''
-    return say(context, 'create', view, [
-      `volume ${name} (${renderSize(view.sizeBytes)}${how}): ${view.message}`,
-      ...(view.siteDelay ? [view.siteDelay] : []),
-      `Use it: mycelium volume mount ${name} DIRECTORY`,
+export const create: Action = async (options, context, [name = '']) => {
+  const { size = '', copies, copiesMin, class: dataClass, encrypt, on, allow } = options
+  const input = {
+    name,
+    sizeBytes: parseSize(size),
+    copies,
+    copiesMin,
+    dataClass,
+    encrypt,
+    on,
+    allow,
+    rules: rulesIn(options),
+    engine: options.engine,
+  }
+  const view = await execute('volume.create', input, context)
+  // A daemon of an older release ignores the field.
+  if (options.engine === 'ceph' && view.engine !== 'ceph') {
+    throw new NotReadyError(`the daemon's release has no Ceph, so volume ${name} is embedded`, {
+      fix: 'update and restart the daemon',
+    })
+  }
+  for (const warning of view.warnings ?? []) context.note(`Warning: ${warning}`)
+  const how = view.isEncrypted ? ', encrypted' : ''
+  say(context, 'create', view, [
+    `volume ${name} (${renderSize(view.sizeBytes)}${how}): ${view.message}`,
+    ...(view.siteDelay ? [view.siteDelay] : []),
+    `Use it: mycelium volume mount ${name} DIRECTORY`,
+  ])
+}
+
+export const change: Action = async (options, context, [name = '']) => {
+  const { copies, on, allow, engine } = options
+  const rules = rulesIn(options)
+  const isChanged = (copies ?? on ?? allow) !== undefined
+  if (engine) {
+    if (isChanged || rules) throw new UsageError('give --engine without other changes')
+    const moved = await execute('volume.change-engine', { name, engine }, context)
+    return say(context, 'change', moved, [
+      `volume ${name} has the engine ${engine}: ${moved.message}`,
     ])
-  },
-  async change(typed, context) {
-    const { name, copies, on, allow, engine } = typed
-    const rules = rulesIn(typed)
-    const isChanged = (copies ?? on ?? allow) !== undefined
-    if (engine) {
-      if (isChanged || rules) throw new UsageError('give --engine without other changes')
-      const moved = await execute('volume.change-engine', { name, engine }, at(typed, context))
-      return say(context, 'change', moved, [
-        `volume ${name} has the engine ${engine}: ${moved.message}`,
-      ])
-    }
-    if (!isChanged && !rules) {
-      throw new UsageError(
-        'specify what to change: --copies, --on, --allow, --engine, --require, --prefer, ' +
-          '--avoid or --sites',
-      )
-    }
-    const input = { name, copies, on, allow, rules }
-    const view = await execute('volume.change', input, at(typed, context))
-    const show = `mycelium volume show ${name}`
-    const follows = `volume ${name} is changed, and its replicas will follow: ${show}`
-    const ruled = [
-      `rules of ${name}: ${describeRules(view.rules)}`,
-      'They hold for new replicas. To apply them now: mycelium rebalance',
-    ]
-    return say(context, 'change', view, [...(isChanged ? [follows] : []), ...(rules ? ruled : [])])
-  },
-  async mount(typed, context) {
-    const { name, folder, device, socket, wait = false } = typed
-    if ([folder, device, socket].filter(Boolean).length !== 1)
-      throw new UsageError('give one of a directory, --device and --socket')
-    const as = folder ? { folder: resolve(folder) } : device ? 'device' : 'socket'
-    const note = (line: string): void => context.note(context.typed(line))
-    const { mount } = await import('./mount/mount.ts')
-    const { installed } = context.program?.() ?? {}
-    const mounted = await mount({ name, as, wait, note, installed, ...at(typed, context) })
-    if (mounted.way === 'fuse2fs')
-      context.note('It is mounted by fuse2fs, which keeps no journal: a crash can damage files.')
-    return say(context, 'mount', { name, ...mounted }, [
-      `volume ${name} is at ${mounted.at}${PREPARED[mounted.fileSystem ?? 'kept']}`,
-      `When you are done: mycelium volume unmount ${name}`,
-    ])
-  },
-  async unmount(typed, context) {
-    const { name, force = false } = typed
-    const { unmount } = await import('./mount/mount.ts')
-    const result = await unmount({ name, force, ...at(typed, context) })
-    const how = result.isWhole ? '' : '; it was cut off, and what was not flushed may be missing'
-    return say(context, 'unmount', { name, ...result }, [
-      `volume ${name} is ${result.wasMounted ? 'unmounted' : 'not mounted here'}${how}`,
-    ])
-  },
-} satisfies Record<string, Action<VolumeArguments>>
+  }
+  if (!isChanged && !rules) {
+    throw new UsageError(
+      'specify what to change: --copies, --on, --allow, --engine, --require, --prefer, ' +
+        '--avoid or --sites',
+    )
+  }
+  const input = { name, copies, on, allow, rules }
+  const view = await execute('volume.change', input, context)
+  const show = `mycelium volume show ${name}`
+  const follows = `volume ${name} is changed, and its replicas will follow: ${show}`
+  const ruled = [
+    `rules of ${name}: ${describeRules(view.rules)}`,
+    'They hold for new replicas. To apply them now: mycelium rebalance',
+  ]
+  say(context, 'change', view, [...(isChanged ? [follows] : []), ...(rules ? ruled : [])])
+}
+
+export const mount: Action = async (options, context, [name = '', folder]) => {
+  const { device, socket, wait = false } = options
+  if ([folder, device, socket].filter(Boolean).length !== 1)
+    throw new UsageError('give one of a directory, --device and --socket')
+  const as = folder ? { folder: resolve(folder) } : device ? 'device' : 'socket'
+  const note = (line: string): void => context.note(context.typed(line))
+  const { paths, signal } = context
+  const mounting = await import('./mount/mount.ts')
+  const { installed } = context.program?.() ?? {}
+  const mounted = await mounting.mount({ name, as, wait, note, installed, paths, signal })
+  if (mounted.way === 'fuse2fs')
+    context.note('It is mounted by fuse2fs, which keeps no journal: a crash can damage files.')
+  say(context, 'mount', { name, ...mounted }, [
+    `volume ${name} is at ${mounted.at}${PREPARED[mounted.fileSystem ?? 'kept']}`,
+    `When you are done: mycelium volume unmount ${name}`,
+  ])
+}
+
+export const unmount: Action = async (options, context, [name = '']) => {
+  const { force = false } = options
+  const { paths, signal } = context
+  const mounting = await import('./mount/mount.ts')
+  const result = await mounting.unmount({ name, force, paths, signal })
+  const how = result.isWhole ? '' : '; it was cut off, and what was not flushed may be missing'
+  say(context, 'unmount', { name, ...result }, [
+    `volume ${name} is ${result.wasMounted ? 'unmounted' : 'not mounted here'}${how}`,
+  ])
+}
 
 type LinesOf<Name extends keyof typeof VOLUME_COMMANDS> = PlainLines<(typeof VOLUME_COMMANDS)[Name]>
 

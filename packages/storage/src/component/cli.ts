@@ -1,17 +1,19 @@
-import { EXIT_OK, nodeNameOrId } from '@mycelium/component'
+import { nodeNameOrId } from '@mycelium/component'
 import {
   type AddCommand,
   addNodeOptions,
   type AddPlainCommand,
   addRuleOptions,
   checkArgument,
+  commandAction,
   integer,
   internalOf,
+  lazyActions,
   plainCommands,
+  repeated,
   serveUntilEnd,
 } from '@mycelium/component/cli'
 import { COPIES_MAX, VOLUME_BYTES_MAX } from '../constants.ts'
-import type { ACTIONS, VolumeArguments } from './cli-actions.ts'
 import { DATA_CLASSES, ENGINES, VOLUME_COMMANDS } from './commands.ts'
 import { countInSync } from './health/metrics.ts'
 import type { RelayInit } from './mount/kernel.ts'
@@ -22,12 +24,14 @@ type Command = Parameters<AddCommand>[0]
 const NAME = ['<name>', 'volume name'] as const
 const SIZE = 'volume size, such as 500M, 10G or 1.5T; only written data uses space'
 
-const DESCRIPTIONS: Readonly<Record<keyof typeof ACTIONS, string>> = {
+const DESCRIPTIONS = {
   create: 'Create a volume with replicas on several nodes',
   change: "Change a volume's engine, its replicas and which nodes may use it",
   mount: 'Mount a volume, or expose it as a block device or an NBD socket',
   unmount: 'Unmount a volume so that another node can use it',
 }
+
+const load = () => import('./cli-actions.ts')
 
 const nodes = (list: string): string[] =>
   list === '' ? [] : list.split(',').map((node) => checkArgument(node.trim(), nodeNameOrId))
@@ -35,16 +39,10 @@ const nodes = (list: string): string[] =>
 /** Adds `mycelium volume`. */
 export const addVolume: AddCommand = (program, act) => {
   const volume = program.command('volume').description("Manage replicated volumes (not Docker's)")
-  const add = (verb: keyof typeof ACTIONS): Command => {
-    const command = addNodeOptions(volume.command(verb).description(DESCRIPTIONS[verb]))
-    return command.argument(...NAME).action(
-      act(async (options: Omit<VolumeArguments, 'name'>, context) => {
-        const [name = '', folder] = command.args
-        const actions = await import('./cli-actions.ts')
-        return await actions.ACTIONS[verb]({ ...options, name, folder }, context)
-      }),
-    )
-  }
+  const add = (verb: keyof typeof DESCRIPTIONS): Command =>
+    addNodeOptions(volume.command(verb).description(DESCRIPTIONS[verb]))
+      .argument(...NAME)
+      .action(lazyActions(act, load)(verb))
   const engine = (help: string) => volume.createOption('--engine <engine>', help).choices(ENGINES)
   addPlacementOptions(add('create').requiredOption('--size <size>', SIZE))
     .option(
@@ -112,14 +110,14 @@ function addViews(add: AddPlainCommand<typeof VOLUME_COMMANDS>): void {
   })
   add('volume.show', {
     arguments: { name: NAME },
-    loadLines: async () => (await import('./cli-actions.ts')).showLines,
+    loadLines: async () => (await load()).showLines,
   })
 }
 
 function addRepairs(add: AddPlainCommand<typeof VOLUME_COMMANDS>): void {
   add('volume.scrub', {
     arguments: { name: NAME },
-    loadLines: async () => (await import('./cli-actions.ts')).scrubLines,
+    loadLines: async () => (await load()).scrubLines,
     isFailure: ({ lostBytes }) => lostBytes > 0,
   })
   add('volume.accept-loss', {
@@ -140,12 +138,11 @@ function addRepairs(add: AddPlainCommand<typeof VOLUME_COMMANDS>): void {
 /** It is not below `internal`, since the installed program runs those commands itself. */
 const addRelayProgram: AddCommand = (volume, act) => {
   addNodeOptions(volume.command('relay-program', { hidden: true })).action(
-    act(async (_, context) => {
+    commandAction(act, async (_, context) => {
       // This also shows that the code of the relay loads.
       await import('./mount/relay.ts')
       const { ownWords } = await import('./mount/successor.ts')
       context.print(JSON.stringify({ version: context.program?.().version, words: ownWords() }))
-      return EXIT_OK
     }),
   )
 }
@@ -153,13 +150,12 @@ const addRelayProgram: AddCommand = (volume, act) => {
 const addRelay: AddCommand = (program, act) => {
   internalOf(program)
     .command('volume-relay')
-    .exitOverride()
     .requiredOption('--folder <path>')
     .requiredOption('--daemon <socket>')
     .requiredOption('--name <name>')
     .requiredOption('--resume <continuity>', '', integer(0, Number.MAX_SAFE_INTEGER))
     .requiredOption('--bytes <size>', '', integer(1, VOLUME_BYTES_MAX))
-    .option('--successor <word>', '', (word, all: string[] = []) => [...all, word])
+    .option('--successor <word>', '', repeated)
     .option('--inherits')
     .action(
       act(async (init: RelayInit, context) => {

@@ -2,7 +2,7 @@
 import { mkdir, readdir, realpath, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
-import { type CommandContext, readBounded } from '@mycelium/component/cli'
+import { type CommandAction, readBounded } from '@mycelium/component/cli'
 import { messageOf } from '@mycelium/interface/errors'
 import { BLOB_BYTES_MAX } from '../constants.ts'
 import {
@@ -17,17 +17,17 @@ import {
 
 const PROGRESS_INTERVAL_MS = 1_000
 
-export interface MapOptions extends TaskOptions {
+interface MapOptions extends TaskOptions {
   readonly inputs: string
   readonly results: string
 }
 
 /** Runs a module for each input that has no result yet, so a repeated command continues. */
-export async function mapFiles(
-  [file = '', ...args]: readonly string[],
-  options: MapOptions,
-  context: CommandContext,
-): Promise<number> {
+export const mapFiles: CommandAction<MapOptions> = async (
+  options,
+  context,
+  [file = '', ...args],
+) => {
   const module = await readBounded({ file, what: 'the module', bytesMax: BLOB_BYTES_MAX })
   const { names, skippedCount } = await listInputs(options)
   const failed: { name: string; why: string }[] = []

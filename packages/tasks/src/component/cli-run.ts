@@ -8,7 +8,7 @@ import {
   RemoteError,
   UsageError,
 } from '@mycelium/component'
-import { type CommandContext, pathsOf, readBounded, writeNewFile } from '@mycelium/component/cli'
+import { type CommandAction, pathsOf, readBounded, writeNewFile } from '@mycelium/component/cli'
 import { BLOB_BYTES_MAX } from '../constants.ts'
 import {
   complaintsOf,
@@ -28,7 +28,7 @@ const SMALL_BYTES_MAX = 700_000
 /** How long to wait for the daemon's response, in addition to the task's own time. */
 const RESPONSE_MS = 60_000
 
-export interface RunOptions extends TaskOptions {
+interface RunOptions extends TaskOptions {
   readonly input?: string
   readonly result?: string
 }
@@ -46,11 +46,11 @@ interface Answer extends Attribution {
   readonly report?: TaskReport
 }
 
-export async function runTask(
-  [file = '', ...args]: readonly string[],
-  options: RunOptions,
-  context: CommandContext,
-): Promise<number> {
+export const runTask: CommandAction<RunOptions> = async (
+  options,
+  context,
+  [file = '', ...args],
+) => {
   const { input: inputFile, result } = options
   if (file === '-' && inputFile === '-') {
     throw new UsageError('the module and its input cannot both come from standard input')

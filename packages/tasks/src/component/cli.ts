@@ -3,6 +3,7 @@ import {
   addNodeOptions,
   checkArgument,
   integer,
+  lazyActions,
   mebibytes,
   plainCommands,
   repeated,
@@ -10,8 +11,6 @@ import {
 import { toDo } from '@mycelium/interface/errors'
 import { LIARS_MAX, TASK_API } from '../constants.ts'
 import type { CopiedFile } from './cli-files.ts'
-import type { MapOptions } from './cli-map.ts'
-import type { RunOptions } from './cli-run.ts'
 import { TASK_MEBIBYTES_MAX, TASK_SECONDS_MAX, taskCapability, TASKS_COMMANDS } from './commands.ts'
 
 const GRANTEE = ['<name>', 'a project, a VM, or pods/NAME for a Kubernetes namespace'] as const
@@ -56,16 +55,8 @@ export const addTask: AddCommand = (program, act) => {
       )
     addNodeOptions(command)
   }
-  run.action(
-    act(async (options: RunOptions, context) =>
-      (await import('./cli-run.ts')).runTask(run.args, options, context),
-    ),
-  )
-  map.action(
-    act(async (options: MapOptions, context) =>
-      (await import('./cli-map.ts')).mapFiles(map.args, options, context),
-    ),
-  )
+  run.action(lazyActions(act, () => import('./cli-run.ts'))('runTask'))
+  map.action(lazyActions(act, () => import('./cli-map.ts'))('mapFiles'))
   const add = plainCommands(task, act, TASKS_COMMANDS)
   add('task.grant', {
     arguments: { name: GRANTEE },

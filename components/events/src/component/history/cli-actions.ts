@@ -1,28 +1,25 @@
 /** What `events` does on the command line. */
-import { clientOf, EXIT_OK, UsageError } from '@mycelium/component'
-import { type Action, duration, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import { clientOf, UsageError } from '@mycelium/component'
+import { type CommandAction, duration } from '@mycelium/component/cli'
 import { describeEvent, type NetworkEvent } from '../../core/merge-events.ts'
 import { HISTORY_COMMANDS } from './commands.ts'
 
-export interface EventsOptions extends NodeOptions {
-  readonly subject?: string | undefined
+interface EventsOptions {
   readonly since?: string
   readonly before?: string
   readonly limit: number
 }
 
-export const showEvents: Action<EventsOptions> = async (options, context) => {
-  const { subject, limit } = options
+export const showEvents: CommandAction<EventsOptions> = async (options, context, [subject]) => {
   const range = { since: timeOf(options.since), before: timeOf(options.before) }
-  const init = { paths: pathsOf(options), signal: context.signal }
-  const found = await clientOf(HISTORY_COMMANDS)('events.list', { ...range, subject, limit }, init)
+  const input = { ...range, subject, limit: options.limit }
+  const found = await clientOf(HISTORY_COMMANDS)('events.list', input, context)
   const { events, unread } = found
   context.result('mycelium.events/1', found, () =>
     events.length > 0 ? events.map(renderEvent) : ['There are no such events.'],
   )
   if (unread.length > 0)
     context.note(`Events may be missing: the history of ${unread.join(', ')} was not read.`)
-  return EXIT_OK
 }
 
 /** Parses an age such as `2h`, or a time as the command prints it. */

@@ -1,11 +1,9 @@
 /** The actions and the output of `mycelium edge`. */
-import { clientOf, ConflictError, EXIT_CONFLICT, EXIT_OK, NotReadyError } from '@mycelium/component'
+import { clientOf, ConflictError, EXIT_CONFLICT, NotReadyError } from '@mycelium/component'
 import {
   acceptLosses,
-  type CommandContext,
+  type CommandAction,
   hasMember,
-  type NodeOptions,
-  pathsOf,
   type PlainLines,
   readToken,
 } from '@mycelium/component/cli'
@@ -19,17 +17,12 @@ import { edgeLinkIn } from './link.ts'
 import { isEdgeRunning } from './standalone.ts'
 import { RELAY_PORTS } from './wire.ts'
 
-export interface EdgeOptions extends NodeOptions {
+interface EnableOptions {
   readonly tokenFile?: string
   readonly localAddress?: string
-  readonly yes?: boolean
 }
 
-type Action = (
-  options: EdgeOptions,
-  context: CommandContext,
-  args: readonly string[],
-) => Promise<number>
+const call = clientOf(EDGE_COMMANDS)
 
 export const showLines: PlainLines<(typeof EDGE_COMMANDS)['edge.show']> = ({ edge }, typed) => [
   edge
@@ -44,61 +37,53 @@ async function refuseIfRunning(): Promise<void> {
   throw new NotReadyError('an edge or a node runs on this machine', { fix })
 }
 
-export const ACTIONS = {
-  /** Prints nothing but the token on standard output, so that it can be redirected. */
-  add: async (options, context, [address = '']) => {
-    const at = { paths: pathsOf(options), signal: context.signal }
-    const result = await clientOf(EDGE_COMMANDS)('edge.add', { address }, at)
-    context.result('mycelium.edge.add/1', result, () => [result.token])
-    context.note(`On ${address}, give this token to: sudo mycelium edge enable --token-file -`)
-    return EXIT_OK
-  },
-  remove: async (options, context) => {
-    const [call, at] = [
-      clientOf(EDGE_COMMANDS),
-      { paths: pathsOf(options), signal: context.signal },
-    ]
-    const { edge } = await call('edge.show', {}, at)
-    if (!(await acceptLosses(edge ? edgeLosses(edge) : [], options, context))) return EXIT_CONFLICT
-    context.result('mycelium.edge.remove/1', await call('edge.remove', {}, at), () => [
-      context.typed(
-        'The network has no edge, so homes without another relay are separated. ' +
-          'On that machine, run: mycelium edge disable',
-      ),
-    ])
-    return EXIT_OK
-  },
-  enable: async (options, context) => {
-    const paths = pathsOf(options)
-    if (await hasMember(paths.dataFolder))
-      throw new ConflictError('this machine is a member of a network, which an edge must not be')
-    await refuseIfRunning()
-    const source = { what: 'token', flag: '--token-file', file: options.tokenFile }
-    const { localAddress } = options
-    const identity = {
-      ...decodeEdgeToken((await readToken(source, context)).reveal()),
-      localAddress,
-    }
-    if (localAddress !== undefined) edgeLinkIn(linksTo('own'), identity) // It must be there.
-    await writeEdgeIdentity(paths, identity)
-    const { address } = identity
-    context.result('mycelium.edge.enable/1', { address }, () => [
-      `This machine is the edge ${address}. Its firewall must admit TCP ports ` +
-        `${RELAY_PORTS.fabric} and ${RELAY_PORTS.links}.`,
-      `It takes over TCP ports ${EDGE_PORTS.http} and ${EDGE_PORTS.https}, ` +
-        `and UDP port ${EDGE_PORTS.vpn}.`,
-      context.typed('To start it, now and at each boot: mycelium up --systemd --open-ports'),
-    ])
-    return EXIT_OK
-  },
-  disable: async (options, context) => {
-    await refuseIfRunning()
-    await removeEdgeIdentity(pathsOf(options))
-    await removeEdgeRules().catch((cause: unknown) => {
-      const why = `the key is deleted, but the ports are still taken: ${messageOf(cause)}`
-      throw new NotReadyError(why, { cause, fix: 'repeat this as root, or reboot' })
-    })
-    context.result('mycelium.edge.disable/1', {}, () => ['This machine is no edge.'])
-    return EXIT_OK
-  },
-} satisfies Record<string, Action>
+/** Prints nothing but the token on standard output, so that it can be redirected. */
+export const add: CommandAction = async (_, context, [address = '']) => {
+  const result = await call('edge.add', { address }, context)
+  context.result('mycelium.edge.add/1', result, () => [result.token])
+  context.note(`On ${address}, give this token to: sudo mycelium edge enable --token-file -`)
+}
+
+export const remove: CommandAction<{ readonly yes?: boolean }> = async (options, context) => {
+  const { edge } = await call('edge.show', {}, context)
+  if (!(await acceptLosses(edge ? edgeLosses(edge) : [], options, context))) return EXIT_CONFLICT
+  context.result('mycelium.edge.remove/1', await call('edge.remove', {}, context), () => [
+    context.typed(
+      'The network has no edge, so homes without another relay are separated. ' +
+        'On that machine, run: mycelium edge disable',
+    ),
+  ])
+}
+
+export const enable: CommandAction<EnableOptions> = async (options, context) => {
+  const { paths } = context
+  if (await hasMember(paths.dataFolder))
+    throw new ConflictError('this machine is a member of a network, which an edge must not be')
+  await refuseIfRunning()
+  const source = { what: 'token', flag: '--token-file', file: options.tokenFile }
+  const { localAddress } = options
+  const identity = {
+    ...decodeEdgeToken((await readToken(source, context)).reveal()),
+    localAddress,
+  }
+  if (localAddress !== undefined) edgeLinkIn(linksTo('own'), identity) // It must be there.
+  await writeEdgeIdentity(paths, identity)
+  const { address } = identity
+  context.result('mycelium.edge.enable/1', { address }, () => [
+    `This machine is the edge ${address}. Its firewall must admit TCP ports ` +
+      `${RELAY_PORTS.fabric} and ${RELAY_PORTS.links}.`,
+    `It takes over TCP ports ${EDGE_PORTS.http} and ${EDGE_PORTS.https}, ` +
+      `and UDP port ${EDGE_PORTS.vpn}.`,
+    context.typed('To start it, now and at each boot: mycelium up --systemd --open-ports'),
+  ])
+}
+
+export const disable: CommandAction = async (_, context) => {
+  await refuseIfRunning()
+  await removeEdgeIdentity(context.paths)
+  await removeEdgeRules().catch((cause: unknown) => {
+    const why = `the key is deleted, but the ports are still taken: ${messageOf(cause)}`
+    throw new NotReadyError(why, { cause, fix: 'repeat this as root, or reboot' })
+  })
+  context.result('mycelium.edge.disable/1', {}, () => ['This machine is no edge.'])
+}

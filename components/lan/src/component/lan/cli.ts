@@ -1,16 +1,10 @@
-import {
-  type ClientInit,
-  clientOf,
-  EXIT_CONFLICT,
-  EXIT_OK,
-  type ResultOf,
-} from '@mycelium/component'
+import { type ClientInit, clientOf, EXIT_CONFLICT, type ResultOf } from '@mycelium/component'
 import {
   acceptLosses,
   type AddCommand,
   addNodeOptions,
-  type NodeOptions,
-  pathsOf,
+  commandAction,
+  type CommandAction,
   plainCommands,
   repeated,
   yesOption,
@@ -19,10 +13,6 @@ import { Option } from 'commander'
 import { LAN_COMMANDS, type Device, type Published } from './commands.ts'
 
 type Commands = typeof LAN_COMMANDS
-
-interface Options extends NodeOptions {
-  readonly yes?: boolean
-}
 
 const FIRST_STEP = [
   'No addresses are reserved. Let your router assign them, or choose some outside its DHCP range:',
@@ -95,19 +85,16 @@ const addRange: AddCommand = (lan, act) => {
     .description('Reserve a range of LAN addresses for VMs, or use DHCP')
     .argument('<addresses>', 'address range, such as 192.168.1.240-249, or dhcp, own or none')
     .addOption(yesOption('do not ask at a terminal about public addresses or the VPN'))
-  addNodeOptions(command).action(
-    act(async (options: Options, context) => {
-      const [range = ''] = command.args
-      const init = { paths: pathsOf(options), signal: context.signal }
-      const risks = await risksOf(range, init)
-      if (!(await acceptLosses(risks, options, context))) return EXIT_CONFLICT
-      const result = await clientOf(LAN_COMMANDS)('house.range', { range }, init)
-      if (result.earlierNode) context.note(`warning: ${result.earlierNode} ${FORGETS_OWN}`)
-      context.result('mycelium.house.range/1', result, () =>
-        rangeLines(result).map((line) => context.typed(line)),
-      )
-      return EXIT_OK
-    }),
+  addNodeOptions(command).action(commandAction(act, setRange))
+}
+
+const setRange: CommandAction<{ readonly yes?: boolean }> = async (options, context, args) => {
+  const [range = ''] = args
+  if (!(await acceptLosses(await risksOf(range, context), options, context))) return EXIT_CONFLICT
+  const result = await clientOf(LAN_COMMANDS)('house.range', { range }, context)
+  if (result.earlierNode) context.note(`warning: ${result.earlierNode} ${FORGETS_OWN}`)
+  context.result('mycelium.house.range/1', result, () =>
+    rangeLines(result).map((line) => context.typed(line)),
   )
 }
 

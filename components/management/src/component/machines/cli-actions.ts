@@ -10,7 +10,7 @@ import {
   NotReadyError,
   UsageError,
 } from '@mycelium/component'
-import { type CommandContext, confirm, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import { type ActionContext, type CommandAction, confirm } from '@mycelium/component/cli'
 import { parseTimeWindow } from '@mycelium/component/core'
 import { unaccepted } from '../../core/drain-steps.ts'
 import { MACHINE_COMMANDS, type Overview, type Plan } from './commands.ts'
@@ -20,7 +20,7 @@ import { resumeAll } from './network-shutdown/cli-actions.ts'
 
 const POLL_INTERVAL_MS = 250
 
-export interface Options extends NodeOptions {
+interface Options {
   readonly plan?: true
   readonly accept?: readonly string[]
   readonly yes?: true
@@ -33,11 +33,7 @@ export interface Options extends NodeOptions {
   readonly timeout?: number
 }
 
-type Action = (
-  node: string | undefined,
-  options: Options,
-  context: CommandContext,
-) => Promise<number>
+type Action = CommandAction<Options>
 type Begin = (input: { readonly accept: string[]; readonly isPlan: boolean }) => Promise<Plan>
 
 /** The work that a command follows. */
@@ -49,11 +45,10 @@ interface Followed {
 }
 
 const call = clientOf(MACHINE_COMMANDS)
-const via = (options: Options, { signal }: CommandContext) => ({ paths: pathsOf(options), signal })
 
-export const drain: Action = async (node = '', options, context) => {
+export const drain: Action = async (options, context, [node = '']) => {
   const begin: Begin = (input) =>
-    call('machines.drain', { ...input, node, isForGood: options.forGood }, via(options, context))
+    call('machines.drain', { ...input, node, isForGood: options.forGood }, context)
   const begun = await beginIfAgreed('drain', begin, options, context)
   if (typeof begun === 'number') return begun
   const [id = node] = begun.machines.map((one) => one.node)
@@ -76,10 +71,9 @@ export const drain: Action = async (node = '', options, context) => {
       : [context.typed(`To remove it from the network: mycelium revoke ${id}`)]),
     'To give it a new key, run this there instead: mycelium node replace-key',
   ])
-  return EXIT_OK
 }
 
-export const resume: Action = async (given, options, context) => {
+export const resume: Action = async (options, context, [given]) => {
   if ((given === undefined) === (options.all === undefined))
     throw new UsageError('resume needs either NODE after a drain, or --all after a shutdown')
   if (given === undefined) {
@@ -87,7 +81,7 @@ export const resume: Action = async (given, options, context) => {
     return await resumeAll(options, context)
   }
   const input = { node: given, force: options.force }
-  const { node } = await call('machines.resume', input, via(options, context))
+  const { node } = await call('machines.resume', input, context)
   const work = { unfinished: `${node} is not back yet`, wayOut: `mycelium resume ${node} --force` }
   const overview = await follow(work, options, context, (now) => {
     const own = now.drains.find((one) => one.node === node)
@@ -96,34 +90,29 @@ export const resume: Action = async (given, options, context) => {
   })
   const line = options.force ? `The drain of ${node} has ended.` : `${node} is back in service.`
   context.result('mycelium.resume/1', overview, () => [line])
-  return EXIT_OK
 }
 
-export const reboot: Action = async (node, options, context) => {
+export const reboot: Action = async (options, context, [node]) => {
   const { all, whenNeeded, cancel } = options
   if ([node, all, whenNeeded, cancel].filter((one) => one !== undefined).length !== 1)
     throw new UsageError('reboot needs exactly one of NODE, --all, --when-needed and --cancel')
   if (cancel) {
     if (options.plan) throw new UsageError('--cancel has no plan: leave out --plan')
-    await call('machines.cancel-reboots', {}, via(options, context))
-    context.result('mycelium.reboot/1', {}, () => ['No further reboot begins.'])
-    return EXIT_OK
+    await call('machines.cancel-reboots', {}, context)
+    return context.result('mycelium.reboot/1', {}, () => ['No further reboot begins.'])
   }
   const window = whenNeeded === undefined ? undefined : windowOf(whenNeeded)
-  const begin: Begin = (input) =>
-    call('machines.reboot', { ...input, node, window }, via(options, context))
+  const begin: Begin = (input) => call('machines.reboot', { ...input, node, window }, context)
   const begun = await beginIfAgreed('reboot', begin, options, context)
   if (typeof begun === 'number') return begun
   if (window) {
-    context.result('mycelium.reboot/1', { window }, () => [
+    return context.result('mycelium.reboot/1', { window }, () => [
       `Needed reboots begin between ${window.from} and ${window.to} (${window.timeZone}).`,
     ])
-    return EXIT_OK
   }
   const unfinished = 'the reboots are not finished'
   const overview = await follow({ unfinished }, options, context, rebootLines)
   context.result('mycelium.reboot/1', overview, () => ['No reboot is left to do.'])
-  return EXIT_OK
 }
 
 function rebootLines({ drains, queue, rebootWaits }: Overview): readonly string[] | undefined {
@@ -141,12 +130,8 @@ function windowOf(text: string): NonNullable<Overview['window']> {
 const waiting = (cause: string): string => `waiting for ${cause}`
 
 /** Returns a line for each machine that has failed, which is the likely cause of a loss or wait. */
-async function deadMachineLines(
-  options: Options,
-  context: CommandContext,
-  wayOut?: string,
-): Promise<string[]> {
-  const { members } = await clientOf(NODE_COMMANDS)('nodes', {}, via(options, context))
+async function deadMachineLines(context: ActionContext, wayOut?: string): Promise<string[]> {
+  const { members } = await clientOf(NODE_COMMANDS)('nodes', {}, context)
   const advice = wayOut ? ` If this waits for it, start it, or stop waiting: ${wayOut}` : ''
   return members
     .filter(isMachine)
@@ -159,10 +144,10 @@ async function beginIfAgreed(
   verb: string,
   begin: Begin,
   options: Options,
-  context: CommandContext,
+  context: ActionContext,
 ): Promise<Plan | number> {
   const accept = [...(options.accept ?? [])]
-  for (const line of await deadMachineLines(options, context)) context.progress(line)
+  for (const line of await deadMachineLines(context)) context.progress(line)
   const plan = await begin({ accept, isPlan: true })
   if (options.plan) {
     context.result(`mycelium.${verb}-plan/1`, plan, () =>
@@ -192,19 +177,19 @@ async function beginIfAgreed(
 async function follow(
   { unfinished, wayOut }: Followed,
   options: Options,
-  context: CommandContext,
+  context: ActionContext,
   pending: (now: Overview) => readonly string[] | undefined,
 ): Promise<Overview> {
   const endMs = performance.now() + (options.timeout ?? Infinity) * 1_000
   for (let shown: readonly string[] = []; ;) {
-    const now = await call('machines.show', {}, via(options, context)).catch((error: unknown) => {
+    const now = await call('machines.show', {}, context).catch((error: unknown) => {
       if (codeOf(error) !== 'ERR_NODE_NOT_READY' && codeOf(error) !== 'ERR_KV_UNAVAILABLE')
         throw error
       return undefined
     })
     const waits = now ? pending(now) : [waiting('a majority of the voters')]
     if (waits === undefined && now) return now
-    const lines = [...(await deadMachineLines(options, context, wayOut)), ...(waits ?? [])]
+    const lines = [...(await deadMachineLines(context, wayOut)), ...(waits ?? [])]
     for (const line of lines) if (!shown.includes(line)) context.progress(context.typed(line))
     shown = lines
     if (performance.now() >= endMs) {

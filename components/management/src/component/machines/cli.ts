@@ -1,26 +1,24 @@
-import { type AddCommand, addNodeOptions, integer, yesOption } from '@mycelium/component/cli'
+import {
+  type AddCommand,
+  addNodeOptions,
+  integer,
+  lazyActions,
+  yesOption,
+} from '@mycelium/component/cli'
 import type { Command } from 'commander'
-import type { Options } from './cli-actions.ts'
 import { MACHINE_COMMANDS, SHUTDOWN_SECONDS } from './commands.ts'
 
 /** Adds `mycelium drain`, `resume`, `reboot` and `shutdown`. */
 export const addMachines: AddCommand = (program, act) => {
-  const add = (
-    verb: 'drain' | 'resume' | 'reboot',
-    describe: (command: Command) => Command,
-  ): void => {
+  const run = lazyActions(act, () => import('./cli-actions.ts'))
+  const add = (verb: 'drain' | 'resume' | 'reboot', describe: (one: Command) => Command): void => {
     const command = program.command(verb).description(MACHINE_COMMANDS[`machines.${verb}`].summary)
     describe(command).option(
       '--timeout <seconds>',
       'stop waiting after this time',
       integer(0, 86_400),
     )
-    addNodeOptions(command).action(
-      act(async (options: Options, context) => {
-        const actions = await import('./cli-actions.ts')
-        return await actions[verb](command.args[0], options, context)
-      }),
-    )
+    addNodeOptions(command).action(run(verb))
   }
   const planned = (command: Command): Command =>
     command
@@ -55,12 +53,8 @@ const addShutdown: AddCommand = (program, act) => {
     .description(MACHINE_COMMANDS['machines.shutdown'].summary)
     .option('--timeout <seconds>', 'end within this time', integer(min, max), usual)
     .addOption(yesOption('do not ask at a terminal'))
-  addNodeOptions(command).action(
-    act(async (options: Options, context) => {
-      const { shutdown } = await import('./network-shutdown/cli-actions.ts')
-      return await shutdown(options, context)
-    }),
-  )
+  const run = lazyActions(act, () => import('./network-shutdown/cli-actions.ts'))
+  addNodeOptions(command).action(run('shutdown'))
 }
 
 function split(text: string, before: readonly string[] = []): readonly string[] {

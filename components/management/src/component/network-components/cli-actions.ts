@@ -1,21 +1,14 @@
 /** What the subcommands of `mycelium component` do. It is loaded only when one of them runs. */
 import type { ResultOf } from '@mycelium/component'
-import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
-import type { Command } from 'commander'
+import type { CommandAction } from '@mycelium/component/cli'
 import { upload } from '../archive-upload.ts'
 import type { Commands } from './commands.ts'
 
-type Action<Options> = (
-  options: Options,
-  context: CommandContext,
-  command: Command,
-) => Promise<void>
+type PackOptions = { readonly key: string; readonly as: string }
 
-export const pack: Action<{ readonly key: string; readonly as: string }> = async (
-  { key, as: version },
-  context,
-  { args: [source = '', out = ''], parent },
-) => {
+export const pack: CommandAction<PackOptions> = async (options, context, args, { parent }) => {
+  const { key, as: version } = options
+  const [source = '', out = ''] = args
   const taken = (parent?.parent?.commands ?? []).flatMap((one) => [one.name(), ...one.aliases()])
   const { packComponent } = await import('./pack.ts')
   const { id, manifest } = await packComponent({ source, out, key, version, taken })
@@ -26,17 +19,13 @@ export const pack: Action<{ readonly key: string; readonly as: string }> = async
   ])
 }
 
-export const add: Action<NodeOptions & { readonly holdSeconds: number }> = async (
+export const add: CommandAction<{ holdSeconds: number }> = async (
   options,
   context,
-  { args: [file = ''] },
+  [file = ''],
 ) => {
   const command = { name: 'component.add', input: { holdSeconds: options.holdSeconds } }
-  const via = {
-    paths: pathsOf(options),
-    signal: context.signal,
-    onProgress: (line: string) => context.progress(line),
-  }
+  const via = { ...context, onProgress: context.progress }
   const added = (await upload(file, command, via)) as ResultOf<Commands['component.add']>
   context.result('mycelium.component.add/1', added, () => [
     `${added.name} ${added.version} is added. Each node loads it when it needs it.`,

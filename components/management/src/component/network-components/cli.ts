@@ -1,22 +1,17 @@
-import { EXIT_OK } from '@mycelium/component'
-import { type AddCommand, addNodeOptions, integer, plainCommands } from '@mycelium/component/cli'
-import type { Command } from 'commander'
+import {
+  type AddCommand,
+  addNodeOptions,
+  integer,
+  lazyActions,
+  plainCommands,
+} from '@mycelium/component/cli'
 import { COMPONENT_COMMANDS } from './commands.ts'
 import { ENTRY_FILE, HOLD_SECONDS_DEFAULT, HOLD_SECONDS_MAX } from './constants.ts'
 
 /** Adds `mycelium component`. */
 export const addComponents: AddCommand = (program, act) => {
   const group = program.command('component').description('Manage signed components of others')
-  const bind = (verb: 'pack' | 'add', command: Command): void => {
-    if (verb !== 'pack')
-      addNodeOptions(command).description(COMPONENT_COMMANDS[`component.${verb}`].summary)
-    command.action(
-      act(async (options: never, context) => {
-        await (await import('./cli-actions.ts'))[verb](options, context, command)
-        return EXIT_OK
-      }),
-    )
-  }
+  const run = lazyActions(act, () => import('./cli-actions.ts'))
   const add = plainCommands(group, act, COMPONENT_COMMANDS)
   add('component.list', {
     isDefault: true,
@@ -32,28 +27,25 @@ export const addComponents: AddCommand = (program, act) => {
       none: 'the network has no components: add one with mycelium component add FILE',
     },
   })
-  bind(
-    'pack',
-    group
-      .command('pack')
-      .description('Pack a component into a signed file')
-      .argument('<source>', `bundled module, or a directory with ${ENTRY_FILE}`)
-      .argument('<out>', 'file to write')
-      .requiredOption('--key <file>', 'private key from "release key"')
-      .requiredOption('--as <version>', 'version, such as 1.0.0'),
-  )
-  bind(
-    'add',
-    group
-      .command('add')
-      .argument('<file>', 'file from "component pack"')
-      .option(
-        '--hold-seconds <seconds>',
-        'time that it must run on each node that tries it',
-        integer(0, HOLD_SECONDS_MAX),
-        HOLD_SECONDS_DEFAULT,
-      ),
-  )
+  group
+    .command('pack')
+    .description('Pack a component into a signed file')
+    .argument('<source>', `bundled module, or a directory with ${ENTRY_FILE}`)
+    .argument('<out>', 'file to write')
+    .requiredOption('--key <file>', 'private key from "release key"')
+    .requiredOption('--as <version>', 'version, such as 1.0.0')
+    .action(run('pack'))
+  const adding = group
+    .command('add')
+    .description(COMPONENT_COMMANDS['component.add'].summary)
+    .argument('<file>', 'file from "component pack"')
+    .option(
+      '--hold-seconds <seconds>',
+      'time that it must run on each node that tries it',
+      integer(0, HOLD_SECONDS_MAX),
+      HOLD_SECONDS_DEFAULT,
+    )
+  addNodeOptions(adding).action(run('add'))
   add('component.remove', {
     arguments: { name: ['<name>', 'component name'] },
     sentence: (_, { name }) =>

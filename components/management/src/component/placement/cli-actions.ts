@@ -1,9 +1,9 @@
-/** What `capacity` and `rebalance` do on the command line. */
+/** What `rebalance` does on the command line. */
 import { clientOf, EXIT_FAILED, EXIT_OK, NotReadyError, UsageError } from '@mycelium/component'
-import { type Action, confirm, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import { type CommandAction, confirm } from '@mycelium/component/cli'
 import { PLACEMENT_COMMANDS } from './commands.ts'
 
-export interface RebalanceOptions extends NodeOptions {
+interface RebalanceOptions {
   readonly load?: true
   readonly plan?: true
   readonly yes?: true
@@ -11,9 +11,8 @@ export interface RebalanceOptions extends NodeOptions {
 
 const call = clientOf(PLACEMENT_COMMANDS)
 
-export const rebalance: Action<RebalanceOptions> = async (options, context) => {
-  const init = { paths: pathsOf(options), signal: context.signal }
-  const plan = await call('placement.plan', { byLoad: options.load }, init)
+export const rebalance: CommandAction<RebalanceOptions> = async (options, context) => {
+  const plan = await call('placement.plan', { byLoad: options.load }, context)
   if (options.load && !plan.byLoad)
     throw new NotReadyError('the daemon runs a release without --load', { fix: 'update it' })
   const { moves, obstacles } = plan
@@ -41,7 +40,7 @@ export const rebalance: Action<RebalanceOptions> = async (options, context) => {
   }
   for (const [index, { message: _, ...move }] of moves.entries()) {
     context.progress(`Move ${index + 1} of ${moves.length}: ${move.name} to ${move.to}`)
-    await call('placement.move', move, init)
+    await call('placement.move', move, context)
   }
   return say('moved', [moves.length === 1 ? 'The move is done.' : 'All moves are done.'])
 }

@@ -4,13 +4,7 @@ import { chmod, mkdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { UsageError } from '@mycelium/component'
-import {
-  type CommandContext,
-  localNodeOf,
-  type NodeOptions,
-  pathsOf,
-  writeNewFile,
-} from '@mycelium/component/cli'
+import { type CommandAction, localNodeOf, writeNewFile } from '@mycelium/component/cli'
 import { unquoted } from '@mycelium/component/core'
 import {
   createKey,
@@ -33,19 +27,15 @@ interface PackOptions {
   readonly node?: readonly string[]
 }
 
-export async function key(path: string, _: object, context: CommandContext): Promise<void> {
+export const key: CommandAction = async (_, context, [path = '']) => {
   if (!existsSync(path)) await writeNewFile(path, async () => Buffer.from(createKey().privateKey))
   const publicKey = publicKeyIn(await readKey(path))
   context.hint(`Keep ${path} secret. Run on each machine: mycelium release trust ${publicKey}`)
   context.result('mycelium.release.key/1', { publicKey }, () => [publicKey])
 }
 
-export async function trust(
-  text: string,
-  options: NodeOptions,
-  context: CommandContext,
-): Promise<void> {
-  const paths = pathsOf(options)
+export const trust: CommandAction = async (_, context, [text = '']) => {
+  const { paths } = context
   const node = await localNodeOf(context)
   const [added = ''] = node.parseReleaseKeys('the key', [unquoted(text.trim())])
   const file = join(paths.configFolder, 'config.d/release-keys.yaml')
@@ -67,12 +57,9 @@ export async function trust(
   ])
 }
 
-export async function pack(
-  path: string,
-  { key: keyPath, as, from: build, node = [] }: PackOptions,
-  context: CommandContext,
-): Promise<void> {
-  const privateKey = await readKey(keyPath)
+export const pack: CommandAction<PackOptions> = async (options, context, [path = '']) => {
+  const { as, from: build, node = [] } = options
+  const privateKey = await readKey(options.key)
   const from = build ?? fileURLToPath((await localNodeOf(context)).packageUrl)
   const head = await inScratch(async (folder) => {
     const nodes = build === undefined ? withOwnNode(node) : node
@@ -89,11 +76,7 @@ export async function pack(
   ])
 }
 
-export async function sign(
-  path: string,
-  options: Pick<PackOptions, 'key'>,
-  context: CommandContext,
-): Promise<void> {
+export const sign: CommandAction<PackOptions> = async (options, context, [path = '']) => {
   const privateKey = await readKey(options.key)
   const { id, manifest, signatures } = await inScratch(async (folder) => {
     await using archive = await readArchive(createReadStream(path))

@@ -1,21 +1,12 @@
-import { EXIT_OK } from '@mycelium/component'
-import { type AddCommand, addPlaceOptions, type CommandContext } from '@mycelium/component/cli'
+import { type AddCommand, addPlaceOptions, lazyActions, repeated } from '@mycelium/component/cli'
 import type { Command } from 'commander'
-import type * as Actions from './cli-actions.ts'
 
 /** Adds `mycelium release key|trust|pack|sign`. None of them needs a daemon. */
 export const addRelease: AddCommand = (program, act) => {
   const group = program.command('release').description('Make, sign and trust releases for upgrade')
-  const add = (verb: keyof typeof Actions, description: string): Command => {
-    const command = group.command(verb).description(description)
-    return command.action(
-      act(async (options: never, context: CommandContext) => {
-        const actions = await import('./cli-actions.ts')
-        await actions[verb](command.args[0] ?? '', options, context)
-        return EXIT_OK
-      }),
-    )
-  }
+  const run = lazyActions(act, () => import('./cli-actions.ts'))
+  const add = (verb: Parameters<typeof run>[0], description: string): Command =>
+    group.command(verb).description(description).action(run(verb))
   add('key', 'Make a signing key, and print its public key').argument(
     '<file>',
     'file of the private key; an existing key is kept',
@@ -31,7 +22,7 @@ export const addRelease: AddCommand = (program, act) => {
     .option(
       '--node <arch=path>',
       'include this Node, as x64=PATH or arm64=PATH (repeatable)',
-      (text, before: readonly string[] = []) => [...before, text],
+      repeated,
     )
   add('sign', 'Add a signature to a release or a component')
     .argument('<file>', 'signed file')

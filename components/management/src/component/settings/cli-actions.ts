@@ -1,13 +1,12 @@
 /** What the subcommands of `mycelium config` do. It is loaded only when one of them runs. */
 import { ConflictError, type ResultOf } from '@mycelium/component'
 import {
-  type CommandContext,
-  type NodeOptions,
-  pathsOf,
+  type ActionContext,
+  type CommandAction,
+  type PlainLines,
   renderTable,
 } from '@mycelium/component/cli'
 import { toDo } from '@mycelium/interface/errors'
-import type { Command } from 'commander'
 import { followRoll } from '../roll/follow.ts'
 import { type RolloutNode, runCommand, type SETTINGS_COMMANDS } from './commands.ts'
 
@@ -20,31 +19,27 @@ const STATES: Readonly<Record<RolloutNode['state'], string>> = {
   silent: 'does not report its settings: it is starting, or runs an earlier release',
 }
 
-export interface ChangeOptions extends NodeOptions {
+interface ChangeOptions {
   readonly on?: string
   readonly trySeconds: number
   readonly accept?: string
   readonly wait: boolean
 }
 
-type Rollout = ResultOf<(typeof SETTINGS_COMMANDS)['settings.rollout']>
+type Commands = typeof SETTINGS_COMMANDS
+type Rollout = ResultOf<Commands['settings.rollout']>
 
 /** Runs `set`, `unset` or `rollback`, and follows the rollout. Rejects if that does not finish. */
-export async function change(
-  command: Command,
-  options: ChangeOptions,
-  context: CommandContext,
-): Promise<void> {
+export const change: CommandAction<ChangeOptions> = async (options, context, args, command) => {
   const { on, trySeconds } = options
-  const via = { paths: pathsOf(options), signal: context.signal }
-  const [key = '', value = ''] = command.args
+  const [key = '', value = ''] = args
   const common = { trySeconds, accept: options.accept?.split(',') }
   const verb = command.name()
   const written = await (verb === 'rollback'
-    ? runCommand('settings.rollback', { ...common, revision: Number(key) }, via)
+    ? runCommand('settings.rollback', { ...common, revision: Number(key) }, context)
     : verb === 'set'
-      ? runCommand('settings.set', { ...common, key, value, on }, via)
-      : runCommand('settings.unset', { ...common, key, on }, via))
+      ? runCommand('settings.set', { ...common, key, value, on }, context)
+      : runCommand('settings.unset', { ...common, key, on }, context))
   const { revision, isNew, leftOut } = written
   const line = isNew
     ? `revision ${revision} is written${leftOutNote(leftOut)}`
@@ -52,7 +47,7 @@ export async function change(
   const schema = `mycelium.config.${verb}/1`
   if (!options.wait) return context.result(schema, written, () => [line])
   context.progress(line)
-  const last = await follow(revision, options, context)
+  const last = await follow(revision, trySeconds, context)
   const { state, message, fix } = last.rollout
   if (state !== 'done') throw new ConflictError(message, { remedy: fix })
   context.result(schema, { ...written, ...last }, () => [message])
@@ -61,13 +56,12 @@ export async function change(
 /** Prints each node's progress until the rollout ends. */
 async function follow(
   revision: number,
-  options: ChangeOptions,
-  context: CommandContext,
+  trySeconds: number,
+  context: ActionContext,
 ): Promise<Rollout> {
-  const via = { paths: pathsOf(options), signal: context.signal }
-  const tryMs = (): number => options.trySeconds * 1_000
+  const tryMs = (): number => trySeconds * 1_000
   return await followRoll(context, tryMs, async (say) => {
-    const now = await runCommand('settings.rollout', {}, via)
+    const now = await runCommand('settings.rollout', {}, context)
     if (now.rollout.revision < revision) return undefined
     if (now.rollout.revision > revision) say(`revision ${now.rollout.revision} has replaced it`)
     const { state, message } = now.rollout
@@ -87,28 +81,18 @@ function leftOutNote(leftOut: readonly number[]): string {
   return leftOut.length === 0 ? '' : `, without the stopped revision ${leftOut.join(' and ')}`
 }
 
-export async function rollout(options: NodeOptions, context: CommandContext): Promise<void> {
-  const via = { paths: pathsOf(options), signal: context.signal }
-  const now = await runCommand('settings.rollout', {}, via)
+export const rolloutLines: PlainLines<Commands['settings.rollout']> = (now, typed) => {
   const { message, fix } = now.rollout
-  context.result('mycelium.config.rollout/1', now, () => [
-    ...now.nodes.flatMap(linesOf),
-    fix === undefined ? message : context.typed(toDo(message, fix)),
-  ])
+  return [...now.nodes.flatMap(linesOf), fix === undefined ? message : typed(toDo(message, fix))]
 }
 
-export async function history(options: NodeOptions, context: CommandContext): Promise<void> {
-  const via = { paths: pathsOf(options), signal: context.signal }
-  const { revisions } = await runCommand('settings.history', {}, via)
+export const historyLines: PlainLines<Commands['settings.history']> = ({ revisions }) => {
+  if (revisions.length === 0) return ['the network has no settings']
   const rows = revisions.map(({ revision, at, author, change: text, leftOut }) => [
     String(revision),
     new Date(at).toISOString().replace(/\.\d+/, ''),
     author.name ?? author.node,
     text + leftOutNote(leftOut),
   ])
-  context.result('mycelium.config.history/1', { revisions }, () =>
-    rows.length === 0
-      ? ['the network has no settings']
-      : renderTable(['REVISION', 'TIME', 'AUTHOR', 'CHANGE'], rows),
-  )
+  return renderTable(['REVISION', 'TIME', 'AUTHOR', 'CHANGE'], rows)
 }

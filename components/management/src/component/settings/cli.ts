@@ -1,22 +1,21 @@
-import { EXIT_OK } from '@mycelium/component'
 import {
   type Act,
   type AddCommand,
   addNodeOptions,
   configGroupOf,
   integer,
-  type NodeOptions,
+  lazyActions,
+  plainCommands,
 } from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import { SETTINGS_COMMANDS } from './commands.ts'
 import { TRY_SECONDS_DEFAULT, TRY_SECONDS_MAX, TRY_SECONDS_MIN } from './constants.ts'
-import type { ChangeOptions } from './cli-actions.ts'
 
-const actions = () => import('./cli-actions.ts')
+const load = () => import('./cli-actions.ts')
 
 /** Adds the subcommands of `mycelium config` that concern the whole network. */
 export const addSettings: AddCommand = (program, act) => {
-  const add = (verb: 'set' | 'unset' | 'rollback' | 'history' | 'rollout'): Command =>
+  const add = (verb: 'set' | 'unset' | 'rollback'): Command =>
     configGroupOf(program).command(verb).description(SETTINGS_COMMANDS[`settings.${verb}`].summary)
   const addKeyed = (verb: 'set' | 'unset'): Command =>
     add(verb)
@@ -28,14 +27,15 @@ export const addSettings: AddCommand = (program, act) => {
     add('rollback').argument('<revision>', 'its number, or 0 for no settings', integer(0)),
     act,
   )
-  for (const verb of ['history', 'rollout'] as const) {
-    addNodeOptions(add(verb)).action(
-      act(async (options: NodeOptions, context) => {
-        await (await actions())[verb](options, context)
-        return EXIT_OK
-      }),
-    )
-  }
+  const addPlain = plainCommands(configGroupOf(program), act, SETTINGS_COMMANDS)
+  addPlain('settings.history', {
+    schema: 'mycelium.config.history/1',
+    loadLines: async () => (await load()).historyLines,
+  })
+  addPlain('settings.rollout', {
+    schema: 'mycelium.config.rollout/1',
+    loadLines: async () => (await load()).rolloutLines,
+  })
 }
 
 function addChange(command: Command, act: Act): void {
@@ -48,10 +48,5 @@ function addChange(command: Command, act: Act): void {
     )
     .option('--accept <losses>', 'accept these losses during a restart, such as majority')
     .option('--no-wait', 'return without waiting for the rollout')
-  addNodeOptions(command).action(
-    act(async (options: ChangeOptions, context) => {
-      await (await actions()).change(command, options, context)
-      return EXIT_OK
-    }),
-  )
+  addNodeOptions(command).action(lazyActions(act, load)('change'))
 }

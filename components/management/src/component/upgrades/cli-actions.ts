@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs'
 import { ConflictError, UsageError } from '@mycelium/component'
 import {
+  type ActionContext,
+  type CommandAction,
   type CommandContext,
-  type NodeOptions,
-  pathsOf,
   renderTable,
 } from '@mycelium/component/cli'
 import { toDo } from '@mycelium/interface/errors'
@@ -13,13 +13,13 @@ import { followRoll } from '../roll/follow.ts'
 import { type Changed, runCommand, type UpgradeNode, type UpgradeStatus } from './commands.ts'
 import { longestTryMs } from './constants.ts'
 
-export type Verb = 'apply' | 'status' | 'pause' | 'resume' | 'skip' | 'undo' | 'finish' | 'renew'
+type Verb = 'apply' | 'pause' | 'resume' | 'skip' | 'undo' | 'finish' | 'renew'
 
-export interface UpgradeOptions extends NodeOptions {
+interface RollOptions {
   readonly trySeconds?: number
   readonly holdSeconds?: number
   readonly accept?: string
-  readonly wait?: boolean
+  readonly wait: boolean
 }
 
 const STATES: Readonly<Record<UpgradeNode['state'], string>> = {
@@ -33,7 +33,7 @@ const STATES: Readonly<Record<UpgradeNode['state'], string>> = {
   silent: 'does not report its release; update it by hand if it has no upgrade command',
 }
 
-const WRITTEN: Readonly<Record<Exclude<Verb, 'status'>, string>> = {
+const WRITTEN: Readonly<Record<Verb, string>> = {
   apply: 'the release is verified, and the upgrade begins',
   pause: 'no further machine restarts; a try that has begun goes on',
   resume: 'the upgrade goes on',
@@ -43,59 +43,42 @@ const WRITTEN: Readonly<Record<Exclude<Verb, 'status'>, string>> = {
   renew: 'old processes are replaced, for one guest at a time',
 }
 
-/** Runs a subcommand. One that begins a roll follows it, and rejects if it does not end well. */
-export async function run(
-  verb: Verb,
-  argument: string,
-  options: UpgradeOptions,
-  context: CommandContext,
-): Promise<void> {
-  const via = { paths: pathsOf(options), signal: context.signal }
-  const status = (): Promise<UpgradeStatus> => runCommand('upgrades.status', {}, via)
-  const schema = `mycelium.upgrade.${verb}/1`
-  if (verb === 'status') {
-    const now = await status()
-    return context.result(schema, now, () => [...tableOf(now), ...linesOf(now, context)])
-  }
-  if (verb === 'apply' && !existsSync(argument)) {
+/** Runs a subcommand that begins a roll, and follows it. Rejects if it does not end well. */
+export const roll: CommandAction<RollOptions> = async (options, context, [file = ''], command) => {
+  // SAFETY: cli.ts binds only these subcommands to it.
+  const verb = command.name() as 'apply' | 'resume' | 'undo' | 'renew'
+  if (verb === 'apply' && !existsSync(file)) {
     const verbs = 'status, pause, resume, skip, undo, finish and renew'
-    throw new UsageError(`${argument} is neither a file nor a subcommand; upgrade has ${verbs}`)
+    throw new UsageError(`${file} is neither a file nor a subcommand; upgrade has ${verbs}`)
   }
   const { trySeconds, holdSeconds } = options
   const input = { trySeconds, holdSeconds, accept: options.accept?.split(',') }
   const changed = await (verb === 'apply'
-    ? (upload(argument, { name: 'upgrades.apply', input }, via) as Promise<Changed>)
-    : verb === 'resume' || verb === 'undo'
-      ? runCommand(`upgrades.${verb}`, input, via)
-      : verb === 'renew'
-        ? runCommand('upgrades.renew', { accept: input.accept }, via)
-        : verb === 'skip'
-          ? runCommand('upgrades.skip', { node: argument }, via)
-          : runCommand(`upgrades.${verb}`, {}, via))
-  if (changed.proposal !== undefined) {
-    const line = `it begins when enough full nodes have run mycelium approve ${changed.proposal}`
-    return context.result(schema, changed, () => [context.typed(line)])
-  }
-  if (options.wait !== true) return context.result(schema, changed, () => [WRITTEN[verb]])
+    ? (upload(file, { name: 'upgrades.apply', input }, context) as Promise<Changed>)
+    : verb === 'renew'
+      ? runCommand('upgrades.renew', { accept: input.accept }, context)
+      : runCommand(`upgrades.${verb}`, input, context))
+  const schema = `mycelium.upgrade.${verb}/1`
+  if (changed.proposal !== undefined || !options.wait)
+    return context.result(schema, changed, () => changeLinesOf(verb)(changed, context.typed))
   context.progress(WRITTEN[verb])
-  const last = await follow({ ...changed, isRenewal: verb === 'renew' }, status, context)
+  const last = await follow({ ...changed, isRenewal: verb === 'renew' }, context)
   const { state, message, fix } = last.upgrade
   if (state !== 'done') throw new ConflictError(message, { remedy: fix })
   const rest = last.left.length > 0 ? last.left : ['No guest has an old process any more.']
   context.result(schema, { ...changed, ...last }, () =>
-    verb === 'renew' ? rest.map((line) => context.typed(line)) : linesOf(last, context),
+    verb === 'renew' ? rest.map((line) => context.typed(line)) : linesOf(last, context.typed),
   )
 }
 
 /** Prints each node's progress until the upgrade ends. */
 async function follow(
   { target, version: wanted, isRenewal }: Changed & { readonly isRenewal: boolean },
-  status: () => Promise<UpgradeStatus>,
-  context: CommandContext,
+  context: ActionContext,
 ): Promise<UpgradeStatus> {
   let tryMs = 0
   const poll = async (say: (line: string) => void): Promise<UpgradeStatus | undefined> => {
-    const now = await status()
+    const now = await runCommand('upgrades.status', {}, context)
     tryMs = longestTryMs(now)
     if (now.upgrade.target < target) return undefined
     const { state, message, version: replacement = 'the installed programs' } = now.upgrade
@@ -112,14 +95,23 @@ async function follow(
   return await followRoll(context, () => tryMs, poll)
 }
 
-function tableOf({ nodes }: UpgradeStatus): readonly string[] {
-  return renderTable(
-    ['NODE', 'VERSION', 'STATE'],
-    nodes.map(({ node, name = node, version = '-', state }) => [name, version, STATES[state]]),
-  )
+/** Returns the lines of a subcommand that does not wait for the machines. */
+export function changeLinesOf(verb: Verb) {
+  return ({ proposal }: Changed, typed: CommandContext['typed']): string[] =>
+    proposal === undefined
+      ? [WRITTEN[verb]]
+      : [typed(`it begins when enough full nodes have run mycelium approve ${proposal}`)]
 }
 
-function linesOf({ upgrade, left }: UpgradeStatus, { typed }: CommandContext): string[] {
+export function statusLines(now: UpgradeStatus, typed: CommandContext['typed']): string[] {
+  const table = renderTable(
+    ['NODE', 'VERSION', 'STATE'],
+    now.nodes.map(({ node, name = node, version = '-', state }) => [name, version, STATES[state]]),
+  )
+  return [...table, ...linesOf(now, typed)]
+}
+
+function linesOf({ upgrade, left }: UpgradeStatus, typed: CommandContext['typed']): string[] {
   const { state, message, fix, canUndo } = upgrade
   return [
     ...left,

@@ -1,34 +1,42 @@
-import { EXIT_OK } from '@mycelium/component'
-import { type AddCommand, addNodeOptions, integer } from '@mycelium/component/cli'
+import {
+  type AddCommand,
+  addNodeOptions,
+  integer,
+  lazyActions,
+  plainCommands,
+} from '@mycelium/component/cli'
 import type { Command } from 'commander'
 import { UPGRADE_DEFAULTS } from '../../core/upgrade-defaults.ts'
-import type { UpgradeOptions, Verb } from './cli-actions.ts'
 import { UPGRADE_COMMANDS } from './commands.ts'
 import { HOLD_SECONDS_MAX, TRY_SECONDS_MAX, TRY_SECONDS_MIN } from './constants.ts'
 
 /** Adds `mycelium upgrade FILE` and the subcommands that steer it. */
 export const addUpgrade: AddCommand = (program, act) => {
   const group = program.command('upgrade').description('Bring all machines to a new release')
-  const add = (verb: Verb): Command => {
-    const command = group
-      .command(verb, { isDefault: verb === 'apply' })
+  const load = () => import('./cli-actions.ts')
+  const addRoll = (verb: 'apply' | 'resume' | 'undo' | 'renew'): Command =>
+    addNodeOptions(group.command(verb, { isDefault: verb === 'apply' }))
       .description(UPGRADE_COMMANDS[`upgrades.${verb}`].summary)
-    return addNodeOptions(command).action(
-      act(async (options: UpgradeOptions, context) => {
-        const { run } = await import('./cli-actions.ts')
-        await run(verb, command.args[0] ?? '', options, context)
-        return EXIT_OK
-      }),
-    )
-  }
-  addRollOptions(add('apply').argument('<file>', 'a file of "release pack"'))
-  add('status')
-  add('pause')
-  addRollOptions(add('resume'))
-  add('skip').argument('<node>', 'name or id of the machine')
-  addRollOptions(add('undo'))
-  add('finish')
-  add('renew')
+      .action(lazyActions(act, load)('roll'))
+  const add = plainCommands(group, act, UPGRADE_COMMANDS)
+  const change = (verb: 'pause' | 'skip' | 'finish') => ({
+    schema: `mycelium.upgrade.${verb}/1`,
+    loadLines: async () => (await load()).changeLinesOf(verb),
+  })
+  addRollOptions(addRoll('apply').argument('<file>', 'a file of "release pack"'))
+  add('upgrades.status', {
+    schema: 'mycelium.upgrade.status/1',
+    loadLines: async () => (await load()).statusLines,
+  })
+  add('upgrades.pause', change('pause'))
+  addRollOptions(addRoll('resume'))
+  add('upgrades.skip', {
+    ...change('skip'),
+    arguments: { node: ['<node>', 'name or id of the machine'] },
+  })
+  addRollOptions(addRoll('undo'))
+  add('upgrades.finish', change('finish'))
+  addRoll('renew')
     .option('--accept <losses>', 'accept these losses: standby')
     .option('--no-wait', 'return without waiting for the guests')
 }

@@ -1,5 +1,5 @@
 import { clientOf } from '@mycelium/component'
-import { type CommandContext, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import type { ActionContext } from '@mycelium/component/cli'
 import { MACHINE_COMMANDS } from '@mycelium/management/component'
 
 /**
@@ -8,12 +8,11 @@ import { MACHINE_COMMANDS } from '@mycelium/management/component'
  */
 export async function describeLossesWithout(
   { node, name = node }: { readonly node: string; readonly name?: string | undefined },
-  { limitMs, ...options }: NodeOptions & { readonly limitMs: number },
-  context: CommandContext,
+  limitMs: number,
+  context: ActionContext,
 ): Promise<string[] | undefined> {
   const signal = AbortSignal.any([context.signal, AbortSignal.timeout(limitMs)])
-  const init = { paths: pathsOf(options), signal }
-  return await clientOf(MACHINE_COMMANDS)('machines.losses', { node }, init).then(
+  return await clientOf(MACHINE_COMMANDS)('machines.losses', { node }, { ...context, signal }).then(
     ({ losses }) => losses.map(({ message }) => `without ${name}, ${message}`),
     () => undefined,
   )

@@ -1,39 +1,48 @@
 import { NODE_COMMANDS } from '@mycelium/component'
-import { type AddCommand, addNodeOptions, duration, plainCommands } from '@mycelium/component/cli'
-import { lazy } from './lazy.ts'
+import {
+  type AddCommand,
+  addNodeOptions,
+  duration,
+  lazyActions,
+  plainCommands,
+  repeated,
+} from '@mycelium/component/cli'
 import { nodeTypeLabel, nodeTypeOption } from './node-type-option.ts'
 
 /** The maximum lifetime of a token: 30 days. */
 export const TTL_SECONDS_MAX = 2_592_000
 const HOUR_SECONDS = 3_600
 
-const collect = (text: string, before: string[]): string[] => [...before, text]
-
 const ROLE_HELP = 'grant this role to the joining node (repeatable)'
+
+const load = () => import('./actions.ts')
 
 /** Adds `mycelium token create|list|revoke` and `mycelium code create`. */
 export const addToken: AddCommand = (program, act) => {
   const token = program.command('token').description('Manage join tokens')
-  addNodeOptions(
-    token
-      .command('create')
-      .description('Create and print a single-use join token')
-      .option(
+  const add = plainCommands(token, act, NODE_COMMANDS)
+  add('token.create', {
+    description: 'Create and print a single-use join token',
+    options: [
+      [
         '--ttl <time>',
         'how long the token is valid, in seconds or such as 30m or 2d',
         duration(TTL_SECONDS_MAX),
         HOUR_SECONDS,
-      )
-      .addOption(nodeTypeOption('type of the joining node'))
-      .option('--role <role>', ROLE_HELP, collect, [])
-      .option(
+      ],
+      nodeTypeOption('type of the joining node'),
+      ['--role <role>', ROLE_HELP, repeated, []],
+      [
         '--address <multiaddr>',
         'address at which to reach this node, instead of its listen addresses (repeatable)',
-        collect,
+        repeated,
         [],
-      ),
-  ).action(lazy(act, 'createToken'))
-  const add = plainCommands(token, act, NODE_COMMANDS)
+      ],
+    ],
+    loadInput: async () => (await load()).checkTokenOptions,
+    // Nothing else goes to standard output, so that it can be redirected.
+    lines: (result) => [result.token],
+  })
   add('token.list', {
     description: "List this node's join tokens, without their secrets",
     table: {
@@ -54,13 +63,12 @@ export const addToken: AddCommand = (program, act) => {
     value: (_, input) => input,
     sentence: (_, { tokenId }) => `token ${tokenId} is revoked`,
   })
-  addNodeOptions(
-    program
-      .command('code')
-      .description('Manage short join codes')
-      .command('create')
-      .description('Create and print a short join code for a machine on the LAN')
-      .addOption(nodeTypeOption('type of the joining node'))
-      .option('--role <role>', ROLE_HELP, collect, []),
-  ).action(lazy(act, 'createCode'))
+  const code = program
+    .command('code')
+    .description('Manage short join codes')
+    .command('create')
+    .description('Create and print a short join code for a machine on the LAN')
+    .addOption(nodeTypeOption('type of the joining node'))
+    .option('--role <role>', ROLE_HELP, repeated, [])
+  addNodeOptions(code).action(lazyActions(act, load)('createCode'))
 }

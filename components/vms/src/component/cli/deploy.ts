@@ -4,6 +4,7 @@ import { basename, dirname, join } from 'node:path'
 import { codeOf, ConflictError, EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
 import {
   acceptLosses,
+  type ActionContext,
   checkArgument,
   type CommandContext,
   type NodeOptions,
@@ -20,9 +21,10 @@ import type { VmChange } from '../manifest-changes.ts'
 import { readCloudOptions } from './cloud-options.ts'
 import { type Deployment, planDeployment } from './manifest.ts'
 import { linkLines } from '../../core/placement/link-estimate.ts'
-import { acceptCosts, createVm, describeNewVm, warningLine } from './new-vm.ts'
+import { acceptCosts, createVm, describeNewVm } from './new-vm.ts'
 import { type CallVms, checkUnowned, replaceVm, reviewManifest } from './review.ts'
 import { renderVms, type Vm } from './render-vms.ts'
+import { warningLine } from './warning-line.ts'
 
 interface DeployOptions extends NodeOptions {
   readonly plan?: true
@@ -47,34 +49,35 @@ const EFFECTS = { live: 'needs no boot', boot: 'needs a boot', never: 'cannot be
 export async function deployManifest(
   manifest: ManifestText,
   options: DeployOptions,
-  context: CommandContext,
+  given: CommandContext,
 ): Promise<number> {
   const { vm: planned, warnings } = await readManifest(manifest, options)
   const vm = { ...planned, network: options.network }
-  if (options.plan) return await showPlan({ vm, warnings }, options, context)
-  const existing = await findVm(callOf(options, context), vm.name)
+  const context = { ...given, paths: pathsOf(options) }
   const deployment = { vm, warnings }
+  if (options.plan) return await showPlan(deployment, context)
+  const existing = await findVm(callOf(context), vm.name)
   return existing
     ? await deployAgain(deployment, existing, options, context)
     : await deployNew(deployment, options, context)
 }
 
-function callOf(options: NodeOptions, { signal }: CommandContext): CallVms {
-  return (name, input) => execute(name, input, { paths: pathsOf(options), signal })
+function callOf(context: ActionContext): CallVms {
+  return (name, input) => execute(name, input, context)
 }
 
 async function deployNew(
   { vm, warnings }: Deployment,
   options: DeployOptions,
-  context: CommandContext,
+  context: ActionContext,
 ): Promise<number> {
-  const call = callOf(options, context)
+  const call = callOf(context)
   const { wanted, plan } = await reviewManifest(call, vm, undefined)
   if (!(await acceptCosts(wanted, { ...options, isModeChosen: true }, context))) return EXIT_FAILED
-  const made = await createVm(plan.unmet ? { ...vm, fits: true } : wanted, options, context)
+  const made = await createVm(plan.unmet ? { ...vm, fits: true } : wanted, context)
   // An image that was built just now may have further limits.
   const review = await reviewManifest(call, vm, made)
-  const lines = context.isForPeople ? await describeNewVm(wanted, options, context) : []
+  const lines = context.isForPeople ? await describeNewVm(wanted, context) : []
   const all = [...warnings, ...review.warnings, ...(made.warnings ?? [])]
   context.result('mycelium.deploy/1', { outcome: 'created', vm: made, warnings: all }, () => [
     ...all.map(warningLine),
@@ -87,10 +90,10 @@ async function deployAgain(
   { vm: asked, warnings }: Deployment,
   existing: Vm,
   options: DeployOptions,
-  context: CommandContext,
+  context: ActionContext,
 ): Promise<number> {
   const { name } = existing
-  const call = callOf(options, context)
+  const call = callOf(context)
   const review = await reviewManifest(call, asked, existing)
   const { changes, differences } = review
   const isChanged = options.replace === true && changes.length > 0
@@ -145,12 +148,8 @@ async function findUserData(manifest: string, name = ''): Promise<string | undef
 }
 
 /** Prints the plan. If no node is running, only the manifest itself is checked. */
-async function showPlan(
-  { vm, warnings }: Deployment,
-  options: DeployOptions,
-  context: CommandContext,
-): Promise<number> {
-  const found = await planWithNode(vm, options, context).catch((error: unknown): Found => {
+async function showPlan({ vm, warnings }: Deployment, context: ActionContext): Promise<number> {
+  const found = await planWithNode(vm, context).catch((error: unknown): Found => {
     if (codeOf(error) !== 'ERR_NODE_NOT_RUNNING') throw error
     return { wanted: vm, hosts: [], warnings: unknownWithoutNode(vm), changes: [] }
   })
@@ -192,13 +191,9 @@ interface Found {
   readonly siteDelay?: Vm['siteDelay']
 }
 
-async function planWithNode(
-  vm: NewVm,
-  options: DeployOptions,
-  context: CommandContext,
-): Promise<Found> {
-  const existing = await findVm(callOf(options, context), vm.name)
-  const review = await reviewManifest(callOf(options, context), vm, existing)
+async function planWithNode(vm: NewVm, context: ActionContext): Promise<Found> {
+  const existing = await findVm(callOf(context), vm.name)
+  const review = await reviewManifest(callOf(context), vm, existing)
   const { lacks, unable = [], warnings = [] } = review.plan
   const how = review.differences || 'as the manifest says'
   const lines = existing

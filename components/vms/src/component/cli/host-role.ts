@@ -6,7 +6,6 @@ import type { VmHostInit } from '../../host-process/host.ts'
 export const addHostRole: AddCommand = (program, act) => {
   internalOf(program)
     .command('vm-host')
-    .exitOverride()
     .requiredOption('--folder <path>')
     .requiredOption('--vm <name>')
     .option('--release <version>', 'version of the daemon')

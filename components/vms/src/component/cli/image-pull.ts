@@ -4,10 +4,9 @@
  */
 import { codeOf, NotReadyError, UsageError } from '@mycelium/component'
 import {
+  type ActionContext,
   checkArgument,
   type CommandContext,
-  type NodeOptions,
-  pathsOf,
   readPassword,
 } from '@mycelium/component/cli'
 import {
@@ -25,7 +24,7 @@ import { openIncoming } from '../images/incoming.ts'
 import { findSavedLogin } from './saved-login.ts'
 import { importIncoming } from '../images/upload.ts'
 
-export interface PullOptions extends NodeOptions {
+export interface PullOptions {
   readonly as?: string
   readonly disk?: number
   readonly user?: string
@@ -40,12 +39,11 @@ export interface PullOptions extends NodeOptions {
 export async function pullAndImport(
   origin: string,
   given: PullOptions,
-  context: CommandContext,
+  context: ActionContext,
 ): Promise<CommandResult<'image.import'> & { readonly source: string }> {
-  const { signal, progress } = context
+  const { paths, signal, progress } = context
   const reference = referenceOf(origin)
   const name = given.as === undefined ? nameOf(reference) : checkArgument(given.as, imageName)
-  const paths = pathsOf(given)
   // Check the name before downloading gigabytes.
   const { images } = await execute('image.list', {}, { paths, signal })
   if (images.some((image) => image.name === name)) {

@@ -1,8 +1,8 @@
-import { EXIT_OK } from '@mycelium/component'
 import {
   type Act,
   type AddCommand,
   addNodeOptions,
+  commandAction,
   integer,
   plainCommands,
   renderTable,
@@ -56,16 +56,15 @@ export const addImage: AddCommand = (program, act) => {
       'for a kernel: command line (default: one that enables the console)',
     )
   addNodeOptions(imported).action(
-    act(async (options: ImportOptions, context) => {
+    commandAction(act, async (options: ImportOptions, context, args) => {
       const { explainImport, importImage } = await import('./image-import.ts')
       const format =
         imported.getOptionValueSource('format') === 'default' ? undefined : options.format
-      const made = await importImage(imported.args, { ...options, format }, context)
+      const made = await importImage(args, { ...options, format }, context)
       context.result('mycelium.image.import/1', made, () => [
         ...renderImages([made.image]),
         ...explainImport(made).map((line) => context.typed(line)),
       ])
-      return EXIT_OK
     }),
   )
   addPull(image, act)
@@ -111,14 +110,13 @@ function addPull(image: Command, act: Act): void {
       'pull without TLS, so that anyone on the path can read and alter the traffic',
     )
   addNodeOptions(pull).action(
-    act(async (options: PullOptions, context) => {
+    commandAction(act, async (options: PullOptions, context, [origin = '']) => {
       const { pullAndImport } = await import('./image-pull.ts')
-      const pulled = await pullAndImport(pull.args[0] ?? '', options, context)
+      const pulled = await pullAndImport(origin, options, context)
       context.result('mycelium.image.pull/1', pulled, () => [
         `pulled ${pulled.source}`,
         ...renderImages([pulled.image]),
       ])
-      return EXIT_OK
     }),
   )
 }

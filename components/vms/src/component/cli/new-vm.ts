@@ -1,20 +1,12 @@
 /** Creates a VM from the CLI and reports progress until it is reachable. */
 import { setTimeout } from 'node:timers/promises'
 import { NotReadyError } from '@mycelium/component'
-import {
-  acceptLosses,
-  type CommandContext,
-  isAsked,
-  type NodeOptions,
-  pathsOf,
-} from '@mycelium/component/cli'
+import { acceptLosses, type ActionContext, isAsked } from '@mycelium/component/cli'
 import { execute, type CommandOptions, type CommandResult } from '../commands.ts'
 import { warningLine } from './warning-line.ts'
 import { ignoredDelay } from '../../core/health/delay-texts.ts'
 import { linkLines } from '../../core/placement/link-estimate.ts'
 import { loginLines, newVmLines } from '../../core/describe/vm-lines.ts'
-
-export { warningLine }
 
 /** How often the progress of image builds is polled. */
 const POLL_INTERVAL_MS = 500
@@ -33,11 +25,11 @@ type Vm = CommandResult<'vm.create'>['vm']
  */
 export async function acceptCosts(
   input: CommandOptions<'vm.create'>,
-  options: NodeOptions & { readonly yes?: boolean; readonly isModeChosen: boolean },
-  context: CommandContext,
+  options: { readonly yes?: boolean; readonly isModeChosen: boolean },
+  context: ActionContext,
 ): Promise<boolean> {
   if (!isAsked(options, context)) return true
-  const plan = await execute('vm.plan', input, { paths: pathsOf(options), signal: context.signal })
+  const plan = await execute('vm.plan', input, context)
   return await acceptLosses(costsToAccept(plan, options), options, context)
 }
 
@@ -52,10 +44,8 @@ export function costsToAccept(
 /** Creates a VM, and prints the progress of building its image meanwhile. */
 export async function createVm(
   input: CommandOptions<'vm.create'>,
-  options: NodeOptions,
-  context: CommandContext,
+  context: ActionContext,
 ): Promise<Vm> {
-  const { signal } = context
   if (
     (input.survive ?? 'memory') !== 'memory' ||
     input.encrypt ||
@@ -63,12 +53,12 @@ export async function createVm(
     input.lanDevice ||
     (input.tpm ?? input.secureBoot ?? input.cdrom)
   ) {
-    await checkDaemon(input, { paths: pathsOf(options), signal })
+    await checkDaemon(input, context)
   }
   const made = new AbortController()
-  const telling = reportSteps(options, { ...context, signal: made.signal })
+  const telling = reportSteps({ ...context, signal: made.signal })
   try {
-    const { vm } = await execute('vm.create', input, { paths: pathsOf(options), signal })
+    const { vm } = await execute('vm.create', input, context)
     for (const line of ignoredDelay(input, vm)) context.note(warningLine(line))
     if (context.isForPeople) for (const line of linkLines(vm)) context.progress(context.typed(line))
     if (context.isForPeople && vm.siteDelay) context.progress(vm.siteDelay)
@@ -82,7 +72,7 @@ export async function createVm(
 /** Rejects if the daemon is so old that it would silently ignore an option. */
 async function checkDaemon(
   { name, image, lanDevice, tpm, secureBoot, cdrom }: CommandOptions<'vm.create'>,
-  init: Parameters<typeof execute>[2],
+  init: ActionContext,
 ): Promise<void> {
   const input = { name, image, network: false, survive: 'disk', lanDevice } as const
   const plan = await execute('vm.plan', { ...input, tpm, secureBoot, cdrom }, init)
@@ -98,14 +88,11 @@ async function checkDaemon(
 }
 
 /** Prints the steps of image builds until `signal` aborts. Never rejects. */
-async function reportSteps(
-  options: NodeOptions,
-  { signal, progress }: CommandContext,
-): Promise<void> {
+async function reportSteps({ paths, signal, progress }: ActionContext): Promise<void> {
   const told = new Set<string>()
   try {
     while (!signal.aborted) {
-      const { making = [] } = await execute('image.list', {}, { paths: pathsOf(options), signal })
+      const { making = [] } = await execute('image.list', {}, { paths, signal })
       for (const { name, step } of making) {
         const line = `building the image ${name} first: ${step}`
         if (!told.has(line)) progress(line)
@@ -126,14 +113,13 @@ export async function describeNewVm(
     name,
     ...wanted
   }: Pick<CommandOptions<'vm.create'>, 'name' | 'ports' | 'sshKeys' | 'cloudInit'>,
-  options: NodeOptions,
-  { signal, progress, typed }: CommandContext,
+  { paths, signal, progress, typed }: ActionContext,
 ): Promise<readonly string[]> {
   const endMs = performance.now() + BOOT_MS_MAX
   progress(`${name} boots`)
   for (let round = 0; ; round++) {
     const input = { name, waitSeconds: WAIT_SECONDS }
-    const found = await execute('vm.reach', input, { paths: pathsOf(options), signal })
+    const found = await execute('vm.reach', input, { paths, signal })
     if (found.isSettled || performance.now() >= endMs)
       return [...newVmLines(found), ...loginLines(found, wanted)].map((line) => typed(line))
     if (round === 0 && found.vm.firmware)

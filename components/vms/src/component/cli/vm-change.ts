@@ -1,19 +1,16 @@
 /** Implements `mycelium vm change`. */
-import { UsageError } from '@mycelium/component'
-import {
-  acceptLosses,
-  type CommandContext,
-  type NodeOptions,
-  pathsOf,
-} from '@mycelium/component/cli'
-import { type CommandInput, type CommandResult, execute } from '../commands.ts'
+import { EXIT_FAILED, UsageError } from '@mycelium/component'
+import { acceptLosses, checkArgument, type CommandAction } from '@mycelium/component/cli'
+import { vmName } from '@mycelium/lan'
+import { type CommandInput, execute } from '../commands.ts'
 import { ignoredDelay } from '../../core/health/delay-texts.ts'
+import { renderChanged } from './render-vms.ts'
 import { checkUnowned } from './review.ts'
 import { warningLine } from './warning-line.ts'
 
 type Input = CommandInput<'vm.change'>
 
-export interface ChangeOptions extends NodeOptions, Pick<Input, 'cpus' | 'diskBus'> {
+export interface ChangeOptions extends Pick<Input, 'cpus' | 'diskBus'> {
   readonly memory?: number
   readonly disk?: number
   readonly maxDelay?: number
@@ -21,20 +18,17 @@ export interface ChangeOptions extends NodeOptions, Pick<Input, 'cpus' | 'diskBu
   readonly yes?: true
 }
 
-/** Resolves to undefined if the user declines to take memory that other programs use. */
-export async function changeVm(
-  name: string,
-  { memory, cpus, disk, diskBus, nic, maxDelay, ...options }: ChangeOptions,
-  context: CommandContext,
-): Promise<CommandResult<'vm.change'> | undefined> {
-  const { signal, note, progress } = context
+/** Fails without a change if the user declines to take memory that other programs use. */
+export const changeVm: CommandAction<ChangeOptions> = async (options, context, [given = '']) => {
+  const { memory, cpus, disk, diskBus, nic, maxDelay } = options
+  const { note, progress } = context
+  const name = checkArgument(given, vmName)
   if ((memory ?? cpus ?? disk ?? diskBus ?? nic ?? maxDelay) === undefined) {
     throw new UsageError(
       'give at least one of --memory, --cpus, --disk, --disk-bus, --nic and --max-delay',
     )
   }
-  const init = { paths: pathsOf(options), signal }
-  const { vm } = await execute('vm.show', { name }, init)
+  const { vm } = await execute('vm.show', { name }, context)
   // A project's next deploy keeps its disk and its target, and its owner may lack the Compose file.
   const isKept = (memory ?? cpus ?? diskBus ?? nic) === undefined
   const awaitsProject = isKept && vm.belongsTo?.startsWith('project ')
@@ -43,17 +37,17 @@ export async function changeVm(
     progress(`restarting the guest of ${name}, and waiting for its services`)
   if (memory !== undefined && memory > vm.memoryMebibytes) {
     const larger = { name, image: vm.image, memoryMebibytes: memory, cpus: cpus ?? vm.cpus }
-    const { crowded = [] } = await execute('vm.plan', { ...larger, fits: true }, init)
-    if (!(await acceptLosses(crowded, options, context))) return undefined
+    const { crowded = [] } = await execute('vm.plan', { ...larger, fits: true }, context)
+    if (!(await acceptLosses(crowded, options, context))) return EXIT_FAILED
   }
   const devices = { ...(diskBus && { diskBus }), ...(nic && { networkModel: nic }) }
   const input = { name, memoryMebibytes: memory, cpus, diskMebibytes: disk, ...devices }
   const target = { maxDelayMs: maxDelay }
-  const changed = await execute('vm.change', { ...input, ...target, awaitsProject }, init)
+  const changed = await execute('vm.change', { ...input, ...target, awaitsProject }, context)
   for (const line of ignoredDelay(target, changed.vm)) note(warningLine(line))
   if (maxDelay !== undefined) {
     const { maxDelayMs } = changed.vm
     note(`target delay of ${name}: ${maxDelayMs ? `${maxDelayMs} ms` : 'auto'}`)
   }
-  return changed
+  context.result('mycelium.vm.change/1', changed, () => renderChanged(changed, context.typed))
 }

@@ -1,13 +1,13 @@
-import { EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
+import { EXIT_FAILED, UsageError } from '@mycelium/component'
 import {
   type Act,
+  type ActionContext,
   addNodeOptions,
   addRuleOptions,
   checkArgument,
-  type CommandContext,
+  commandAction,
+  type CommandAction,
   integer,
-  type NodeOptions,
-  pathsOf,
   repeated,
   rulesIn,
   yesOption,
@@ -37,25 +37,17 @@ const BEST_EFFORT = { emergencyPause: false, outputCommit: 'best-effort' } as co
 /** A gateway without root cannot listen on port 22. */
 const SSH_PORT = { own: 2_222, guest: 22 }
 
-interface CreateOptions extends NodeOptions, PlacementRules {
-  readonly image: string
+type Input = CommandOptions<'vm.create'>
+/** The options that have the name and the type of an input field. */
+type InputOptions = Pick<Input, 'image' | 'cpus' | 'accelerator' | 'backups' | 'restart'> &
+  Pick<Input, 'survive' | 'encrypt' | 'unprotected' | 'address' | 'network' | 'lanDevice'> &
+  Pick<Input, 'diskBus' | 'tpm' | 'secureBoot' | 'cdrom'>
+
+interface CreateOptions extends InputOptions, CloudOptions, PlacementRules {
   readonly memory: number
-  readonly cpus: number
-  readonly accelerator?: 'kvm' | 'tcg'
-  readonly backups: number
-  readonly survive: (typeof SURVIVALS)[number]
   readonly disk?: number
-  readonly diskBus?: (typeof DISK_BUSES)[number]
-  readonly nic?: (typeof NETWORK_MODELS)[number]
-  readonly tpm?: true
-  readonly secureBoot?: true
-  readonly cdrom?: string
+  readonly nic?: Input['networkModel']
   readonly shutdownTimeout?: number
-  readonly encrypt?: boolean
-  readonly unprotected: (typeof UNPROTECTED_POLICIES)[number]
-  readonly address?: string
-  readonly network: boolean
-  readonly lanDevice?: true
   readonly yes?: true
   readonly ports?: string
   readonly ttl: number
@@ -63,7 +55,6 @@ interface CreateOptions extends NodeOptions, PlacementRules {
   readonly maxDelay?: number
   readonly bestEffort?: boolean
   readonly apartFrom?: string
-  readonly restart: z.output<typeof restartPolicy>
 }
 
 /** Adds `mycelium vm create`. */
@@ -117,24 +108,27 @@ export function addCreate(vm: Command, act: Act): void {
     .option('--best-effort', 'never pause the VM; clients may see output that a failover undoes')
   addFailureOptions(addRuleOptions(create))
   addOwnLoaderOptions(create)
-  addNodeOptions(create.addOption(yesOption('do not ask at a terminal'))).action(
-    act(async ({ cloudInit, sshKey, ...given }: CreateOptions & CloudOptions, context) => {
-      const name = checkArgument(create.args[0] ?? '', vmName)
-      const { input, options } = readCreateOptions(name, given)
-      const { readCloudOptions } = await import('./cloud-options.ts')
-      const { acceptCosts, createVm, describeNewVm } = await import('./new-vm.ts')
-      const cloud = await readCloudOptions({ cloudInit, sshKey })
-      const wanted = { ...(sshKey && input.network && { ports: [SSH_PORT] }), ...input, ...cloud }
-      const isModeChosen = create.getOptionValueSource('survive') !== 'default'
-      if (!(await acceptCosts(wanted, { ...given, isModeChosen }, context))) return EXIT_FAILED
-      const made = await createVm(wanted, options, context)
-      for (const warning of made.warnings ?? []) context.note(warningLine(warning))
-      await noteSharing(made, input.apartFrom ?? [], options, context)
-      const lines = context.isForPeople ? await describeNewVm(wanted, options, context) : []
-      context.result('mycelium.vm.create/1', { vm: made }, () => lines)
-      return EXIT_OK
-    }),
-  )
+  create.addOption(yesOption('do not ask at a terminal'))
+  addNodeOptions(create).action(commandAction(act, runCreate))
+}
+
+const runCreate: CommandAction<CreateOptions> = async (options, context, [name = ''], command) => {
+  const input = inputOf(checkArgument(name, vmName), options)
+  const { readCloudOptions } = await import('./cloud-options.ts')
+  const { acceptCosts, createVm, describeNewVm } = await import('./new-vm.ts')
+  const cloud = await readCloudOptions(options)
+  const wanted = {
+    ...(options.sshKey && input.network && { ports: [SSH_PORT] }),
+    ...input,
+    ...cloud,
+  }
+  const isModeChosen = command.getOptionValueSource('survive') !== 'default'
+  if (!(await acceptCosts(wanted, { ...options, isModeChosen }, context))) return EXIT_FAILED
+  const made = await createVm(wanted, context)
+  for (const warning of made.warnings ?? []) context.note(warningLine(warning))
+  await noteSharing(made, input.apartFrom ?? [], context)
+  const lines = context.isForPeople ? await describeNewVm(wanted, context) : []
+  context.result('mycelium.vm.create/1', { vm: made }, () => lines)
 }
 
 function addOwnLoaderOptions(create: Command): void {
@@ -190,14 +184,11 @@ function addFailureOptions(create: Command): void {
     )
 }
 
-/** Splits the CLI options into the command's input and the options for reaching the node. */
-function readCreateOptions(
-  name: string,
-  { survive, disk, encrypt, diskBus, nic, shutdownTimeout, maxDelay, ...given }: CreateOptions,
-): { readonly input: CommandOptions<'vm.create'>; readonly options: NodeOptions } {
-  const { image, memory, cpus, accelerator, backups, unprotected, restart, ...others } = given
-  const { address, network, ports, ttl, mbit, bestEffort = false, apartFrom = '', ...rest } = others
-  const input = {
+function inputOf(name: string, given: CreateOptions): Input {
+  const { survive, disk, encrypt, diskBus, nic, shutdownTimeout, maxDelay } = given
+  const { image, memory, cpus, accelerator, backups, unprotected, restart } = given
+  const { address, network, ports, ttl, mbit, bestEffort = false, apartFrom = '' } = given
+  return {
     ...{ name, image, memoryMebibytes: memory, cpus, backups, unprotected, ttlMs: ttl, network },
     restart,
     rules: rulesIn(given),
@@ -220,7 +211,6 @@ function readCreateOptions(
     apartFrom:
       apartFrom === '' ? [] : apartFrom.split(',').map((one) => checkArgument(one.trim(), vmName)),
   }
-  return { input, options: rest }
 }
 
 /**
@@ -242,11 +232,10 @@ function parsePorts(list: string): z.output<typeof vmPorts> {
 async function noteSharing(
   { name, hosts }: CommandResult<'vm.create'>['vm'],
   apartFrom: readonly string[],
-  options: NodeOptions,
-  { signal, note }: CommandContext,
+  { paths, signal, note }: ActionContext,
 ): Promise<void> {
   if (apartFrom.length === 0) return
-  const { vms } = await execute('vm.list', {}, { paths: pathsOf(options), signal })
+  const { vms } = await execute('vm.list', {}, { paths, signal })
   const near = vms.filter((vm) => {
     return apartFrom.includes(vm.name) && vm.hosts.some((host) => hosts.includes(host))
   })

@@ -1,4 +1,4 @@
-import { EXIT_FAILED, EXIT_OK, nodeNameOrId } from '@mycelium/component'
+import { nodeNameOrId } from '@mycelium/component'
 import {
   type Act,
   type AddCommand,
@@ -6,10 +6,10 @@ import {
   type AddPlainCommand,
   addRuleOptions,
   checkArgument,
-  type CommandContext,
+  commandAction,
+  type CommandAction,
   integer,
-  type NodeOptions,
-  pathsOf,
+  lazyActions,
   plainCommands,
   printVerbatim,
   renderDuration,
@@ -20,20 +20,14 @@ import { describeRules, type PlacementRules } from '@mycelium/component/core'
 import { vmName } from '@mycelium/lan'
 import { type Command, Option } from 'commander'
 import { type CommandResult, execute, VM_COMMANDS } from '../commands.ts'
-import { DISK_MEBIBYTES_MAX } from '../../schemas/vm-schemas.ts'
+import { DISK_MEBIBYTES_MAX, VERIFIED_CHECKPOINTS } from '../../schemas/vm-schemas.ts'
 import { DISK_BUSES, NETWORK_MODELS } from '../../schemas/own-loader.ts'
+import { describeScrub } from '../../schemas/disk-scrub.ts'
 import { addScreen } from './screen/cli.ts'
 import { maxDelayOption } from './max-delay-option.ts'
 import { standbysOption } from './standbys-option.ts'
-import type { ChangeOptions } from './vm-change.ts'
 import type { Vm } from './render-vms.ts'
 import { addCreate } from './vm-create.ts'
-import { addScrub } from './vm-scrub.ts'
-import { addVerify } from './vm-verify.ts'
-
-interface ConsoleOptions extends NodeOptions {
-  readonly follow?: boolean
-}
 
 /** How long one request waits for new console output. */
 const WAIT_SECONDS = 5
@@ -71,12 +65,7 @@ export const addVm: AddCommand = (program, act) => {
     .description("Print a VM's committed console output, wherever it runs")
     .argument('<name>', 'VM name')
     .option('--follow', 'keep printing new output, across failovers, until Ctrl-C')
-  addNodeOptions(printVerbatim(console)).action(
-    act(async (options: ConsoleOptions, context) => {
-      const name = checkArgument(console.args[0] ?? '', vmName)
-      return await printConsole(name, options, context)
-    }),
-  )
+  addNodeOptions(printVerbatim(console)).action(commandAction(act, printConsole))
   addScreen(vm, act)
   addChanges(add)
   addChange(vm, act)
@@ -87,17 +76,17 @@ export const addVm: AddCommand = (program, act) => {
     description: 'Give a clone a route out of its subnet; a running one reboots',
     input: ({ name }) => ({ name, connect: true as const }),
   })
-  addVerify(add)
-  addScrub(add)
+  addComparisons(add)
   addOlderCopies(add)
 }
 
-async function printConsole(
-  name: string,
-  { follow = false, ...options }: ConsoleOptions,
-  { signal, result, progress }: CommandContext,
-): Promise<number> {
-  const init = { paths: pathsOf(options), signal }
+const printConsole: CommandAction<{ follow?: true }> = async (
+  { follow },
+  context,
+  [given = ''],
+) => {
+  const name = checkArgument(given, vmName)
+  const { signal, result, progress } = context
   const { plain } = await loadRenderers()
   let last: CommandResult<'vm.console'> | undefined
   do {
@@ -106,14 +95,13 @@ async function printConsole(
       ...(last && { after: last.next }),
       ...(follow && { waitSeconds: WAIT_SECONDS }),
     }
-    const part: CommandResult<'vm.console'> = await execute('vm.console', input, init)
+    const part: CommandResult<'vm.console'> = await execute('vm.console', input, context)
     const { lines, missed, node = last?.node } = part
     if (last && node !== last.node) progress(`${name} runs on ${node} now`)
     if (missed > 0) progress(`${missed} lines before these are not kept any more`)
     if (lines.length > 0 || !follow) result('mycelium.vm.console/1', part, () => lines.map(plain))
     last = { ...part, ...(node !== undefined && { node }) }
   } while (follow && !signal.aborted)
-  return EXIT_OK
 }
 
 function addChanges(add: AddPlain): void {
@@ -156,6 +144,34 @@ function addChanges(add: AddPlain): void {
   })
 }
 
+function addComparisons(add: AddPlain): void {
+  const { usual, max } = VERIFIED_CHECKPOINTS
+  const help = 'number of checkpoints to compare; each pauses the VM to read all its memory'
+  add('vm.verify', {
+    ...NAMED,
+    description: "Compare a local VM's memory with its standbys, page by page",
+    options: [['--checkpoints <count>', help, integer(1, max), usual]],
+    sentence: describeVerified,
+    isFailure: ({ differingPagesMax }) => differingPagesMax > 0,
+  })
+  add('vm.scrub', {
+    ...NAMED,
+    description: "Compare a VM's disk with those of its standbys, and repair differences",
+    sentence: ({ name, scrub }) => `the disks of ${name} were compared: ${describeScrub(scrub)}`,
+    isFailure: ({ scrub }) => scrub.lostBytes > 0 || scrub.failure !== undefined,
+  })
+}
+
+function describeVerified(found: CommandResult<'vm.verify'>): string {
+  const { name, tier, checkpoints, differingPagesMax } = found
+  const compared = `${checkpoints} checkpoint${checkpoints === 1 ? '' : 's'}, tier ${tier}`
+  if (differingPagesMax === 0) return `${name}: every page is equal on its standbys (${compared})`
+  return (
+    `${name}: pages that differ on its standbys: ${differingPagesMax} (${compared}). ` +
+    'A takeover would damage the guest. Stop and start the VM, and report this.'
+  )
+}
+
 function addOlderCopies(add: AddPlain): void {
   const node = (text: string): string => checkArgument(text, nodeNameOrId)
   add('vm.accept-loss', {
@@ -191,16 +207,7 @@ function addChange(vm: Command, act: Act): void {
     .addOption(new Option('--nic <model>', 'network card').choices(NETWORK_MODELS))
     .addOption(maxDelayOption())
     .addOption(yesOption('do not ask at a terminal'))
-  addNodeOptions(command).action(
-    act(async (options: ChangeOptions, context) => {
-      const name = checkArgument(command.args[0] ?? '', vmName)
-      const changed = await (await import('./vm-change.ts')).changeVm(name, options, context)
-      if (changed === undefined) return EXIT_FAILED
-      const { renderChanged } = await loadRenderers()
-      context.result('mycelium.vm.change/1', changed, () => renderChanged(changed, context.typed))
-      return EXIT_OK
-    }),
-  )
+  addNodeOptions(command).action(lazyActions(act, () => import('./vm-change.ts'))('changeVm'))
 }
 
 function addRules(vm: Command, act: Act): void {
@@ -209,19 +216,17 @@ function addRules(vm: Command, act: Act): void {
     .description('Show or change which machines may host a VM or a project')
     .argument('<name>', 'VM name')
   addNodeOptions(addRuleOptions(command)).action(
-    act(async (options: NodeOptions & PlacementRules, context) => {
-      const name = checkArgument(command.args[0] ?? '', vmName)
+    commandAction(act, async (options: PlacementRules, context, [given = '']) => {
+      const name = checkArgument(given, vmName)
       const rules = rulesIn(options)
-      const init = { paths: pathsOf(options), signal: context.signal }
       const { vm } = await (rules
-        ? execute('vm.rules', { name, rules }, init)
-        : execute('vm.show', { name }, init))
+        ? execute('vm.rules', { name, rules }, context)
+        : execute('vm.show', { name }, context))
       const lines = [
         `rules of ${name}: ${describeRules(vm.rules)}`,
         ...(rules ? ['Nothing has moved. To apply them now: mycelium rebalance'] : []),
       ]
       context.result('mycelium.vm.rules/1', { vm }, () => lines.map((line) => context.typed(line)))
-      return EXIT_OK
     }),
   )
 }

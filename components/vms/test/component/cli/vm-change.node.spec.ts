@@ -1,5 +1,6 @@
 import { Readable } from 'node:stream'
 import { defineComponent } from '@mycelium/component'
+import { commandAction } from '@mycelium/component/cli'
 import { createTestNetwork } from '@mycelium/component/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { type ChangeOptions, changeVm } from '../../../src/component/cli/vm-change.ts'
@@ -18,9 +19,9 @@ async function change(belongsTo: string | undefined, wishes: ChangeOptions): Pro
     },
     cli: (program, act) =>
       void program.command('change').action(
-        act(async (options: ChangeOptions, context) => {
-          await changeVm('shop', { ...options, ...wishes }, { ...context, isLive: true })
-          return 0
+        commandAction(act, (options, context, _, command) => {
+          const quiet = { ...context, isLive: true, result: () => {} }
+          return changeVm({ ...options, ...wishes }, quiet, ['shop'], command)
         }),
       ),
     load: async () => () => ({

@@ -1,18 +1,30 @@
-import { EXIT_FAILED, EXIT_OK } from '@mycelium/component'
-import { asRaw, type CommandContext, renderDuration, renderTable } from '@mycelium/component/cli'
+import { EXIT_FAILED, UsageError } from '@mycelium/component'
+import { type CommandContext, renderDuration, renderTable } from '@mycelium/component/cli'
 import { toDo } from '@mycelium/interface/errors'
 import { parseSize, renderSize } from '@mycelium/storage/component'
 import { renderMoment } from '../../core/moment.ts'
 import { intervalsOf, LOCAL_INTERVALS, monthlyDownloadsOf } from '../schedule.ts'
-import type { BackupOverview, StoreUsage } from '../commands.ts'
+import type { BackupOverview, Result, StoreUsage } from '../commands.ts'
 import { NETWORK_KEY, NO_TARGET_FIX } from '../constants.ts'
-import { type Action, agrees, call, loginOf, passphraseOf, sourceOf, targetOf } from './client.ts'
+import {
+  type Action,
+  agrees,
+  call,
+  choiceOf,
+  loginOf,
+  type Options,
+  passphraseOf,
+  sourceOf,
+  targetOf,
+} from './client.ts'
+import { restoreFile } from './files.ts'
+import { createdLines } from './snapshot-actions.ts'
 
-const to: Action = async ([text = ''], options, context) => {
+export const to: Action = async (options, context, [text = '']) => {
   const { at, timeZone, keepDays: days, keepWeeks: weeks, keepMonths: months, limit } = options
   const { url } = targetOf(text)
   const bytesPerSecondMax = limit === undefined ? undefined : limit === '0' ? 0 : parseSize(limit)
-  const { target } = await call('backup.show', {}, options, context)
+  const { target } = await call('backup.show', {}, context)
   // The daemon keeps the credentials of its present target.
   const isKnown = target?.url === url && options.loginFile === undefined
   const login = isKnown ? undefined : await loginOf(text, options, context)
@@ -26,7 +38,7 @@ const to: Action = async ([text = ''], options, context) => {
     testDays: options.testDays,
     checkDays: options.checkDays,
   }
-  const result = await call('backup.to', { url, login, passphrase, ...wishes }, options, context)
+  const result = await call('backup.to', { url, login, passphrase, ...wishes }, context)
   const { overview, passphrase: generated } = result
   const isFirst =
     overview.items.every(({ saved }) => saved === undefined) && !overview.target?.isPaused
@@ -48,64 +60,45 @@ const to: Action = async ([text = ''], options, context) => {
       ? [context.typed('The first backup begins now. To see its progress: mycelium backup')]
       : []),
   ])
-  return EXIT_OK
 }
 
-const show: Action = async (_, options, context) =>
-  report('show', await call('backup.show', {}, options, context), context)
-const run: Action = async (names, options, context) =>
-  report('run', await call('backup.run', { names: [...names] }, options, context), context, [
-    'backup-failed',
-  ])
-const test: Action = async (names, options, context) =>
-  report('test', await call('backup.test', { names: [...names] }, options, context), context, [
-    'backup-test-failed',
-    'backup-untested',
-  ])
-const check: Action = async (_, options, context) => {
+export const check: Action = async (options, context) => {
   const { repair = false } = options
   const lines = [
     'A repair deletes the backups that it cannot complete. Restore what you need of them first.',
   ]
   if (repair && !(await agrees(lines, options, context))) return EXIT_FAILED
-  const overview = await call('backup.check', { repair }, options, context)
-  const exitCode = report('check', overview, context, ['backup-damaged'])
-  if (exitCode === EXIT_OK) context.progress('All data in the repository is intact.')
-  return exitCode
+  const overview = await call('backup.check', { repair }, context)
+  context.result('mycelium.backup.check/1', overview, () => overviewLines(overview, context.typed))
+  if (overview.problems.some(({ name }) => name === 'backup-damaged')) return EXIT_FAILED
+  context.progress('All data in the repository is intact.')
 }
-const pauseWith =
-  (isPaused: boolean): Action =>
-  async (_, options, context) =>
-    report('pause', await call('backup.pause', { isPaused }, options, context), context, [])
 
-const backups: Action = async ([name], options, context) => {
-  const result = await call(
-    'backup.list',
-    { name, from: await sourceOf(options, context) },
-    options,
-    context,
-  )
-  const rows = result.backups.map((one) => [one.name, renderMoment(one.time), one.id.slice(0, 8)])
-  context.result('mycelium.backup.list/1', result, () => [
+/** Reads the input of `backup list`. */
+export async function readSource(given: Options & { name?: string }, context: CommandContext) {
+  return { name: given.name, from: await sourceOf(given, context) }
+}
+
+export function backupLines({ backups, damaged }: Result<'backup.list'>): string[] {
+  const rows = backups.map((one) => [one.name, renderMoment(one.time), one.id.slice(0, 8)])
+  return [
     ...(rows.length === 0
       ? ['There are no backups yet.']
       : renderTable(['NAME', 'TIME', 'ID'], rows)),
-    ...result.damaged.map((id) => `warning: the backup ${id.slice(0, 8)} cannot be read`),
-  ])
-  return EXIT_OK
+    ...damaged.map((id) => `warning: the backup ${id.slice(0, 8)} cannot be read`),
+  ]
 }
 
-const removeBackups: Action = async ([name = ''], options, context) => {
+export const removeBackups: Action = async (options, context, [name = '']) => {
   const { id } = options
   const what = id === undefined ? `all backups of ${name}` : `the backup ${id} of ${name}`
   if (!(await agrees([`This deletes ${what} for good.`], options, context))) return EXIT_FAILED
-  const result = await call('backup.remove', { name, id }, options, context)
+  const result = await call('backup.remove', { name, id }, context)
   context.result('mycelium.backup.remove/1', result, () => [`Deleted ${what}.`])
-  return EXIT_OK
 }
 
-const prune: Action = async (_, options, context) => {
-  const plan = await call('backup.prune', { isPlan: true }, options, context)
+export const prune: Action = async (options, context) => {
+  const plan = await call('backup.prune', { isPlan: true }, context)
   const rows = [...plan.expired, ...plan.kept]
     .toSorted((one, other) => one.name.localeCompare(other.name) || one.time - other.time)
     .map((one) => [
@@ -113,59 +106,51 @@ const prune: Action = async (_, options, context) => {
       plan.expired.includes(one) ? 'delete' : 'keep',
     ])
   const lines = renderTable(['NAME', 'TIME', 'ID', 'PLAN'], rows)
-  if (options.plan) {
-    context.result('mycelium.backup.prune/1', plan, () => lines)
-    return EXIT_OK
-  }
+  if (options.plan) return context.result('mycelium.backup.prune/1', plan, () => lines)
   if (!(await agrees(lines, options, context))) return EXIT_FAILED
   const ids = plan.expired.map(({ id }) => id)
-  const result = await call('backup.prune', { ids }, options, context)
+  const result = await call('backup.prune', { ids }, context)
   const { expired, usage } = result
   context.result('mycelium.backup.prune/1', result, () => [
     `Deleted ${expired.length} ${expired.length === 1 ? 'backup' : 'backups'}.`,
     ...(usage ? [usageSentence(usage)] : []),
   ])
-  return EXIT_OK
 }
 
-const passphrase: Action = async (_, options, context) => {
-  const result = await call('backup.passphrase', {}, options, context)
-  context.result('mycelium.backup.passphrase/1', result, () => asRaw([result.passphrase]))
-  return EXIT_OK
+export const restore: Action = async (options, context, args, command) => {
+  if (options.file !== undefined) return await restoreFile(options, context, args, command)
+  if (options.to !== undefined)
+    throw new UsageError('--to goes with --file. For another name, give --as')
+  const input = {
+    name: args[0] ?? '',
+    as: options.as,
+    ...choiceOf(options),
+    from: await sourceOf(options, context),
+  }
+  const result = await call('backup.restore', input, context)
+  const first = `${result.name} is restored from the backup of ${renderMoment(result.backup.time)}.`
+  context.result('mycelium.backup.restore/1', result, () =>
+    createdLines(first, result, context.typed),
+  )
 }
 
-const off: Action = async (_, options, context) => {
+export const off: Action = async (options, context) => {
   const lines = [
     'Nothing is backed up any more, and the network forgets the passphrase.',
     'To see it first: mycelium backup passphrase',
   ]
   if (!(await agrees(lines, options, context))) return EXIT_FAILED
-  await call('backup.off', {}, options, context)
+  await call('backup.off', {}, context)
   context.result('mycelium.backup.off/1', {}, () => [
     'Backups are off. Those that exist stay where they are.',
   ])
-  return EXIT_OK
 }
 
-/**
- * Prints the overview, and returns the exit code.
- * @param failures - the problems for which the command fails. By default, all do.
- */
-function report(
-  command: string,
-  overview: BackupOverview,
-  context: CommandContext,
-  failures?: readonly string[],
-): number {
-  context.result(`mycelium.backup.${command}/1`, overview, () =>
-    overviewLines(overview).map((line) => context.typed(line)),
-  )
-  return overview.problems.some(({ name }) => failures?.includes(name) ?? true)
-    ? EXIT_FAILED
-    : EXIT_OK
+export function overviewLines(overview: BackupOverview, typed: CommandContext['typed']): string[] {
+  return renderOverview(overview).map((line) => typed(line))
 }
 
-function overviewLines(overview: BackupOverview): string[] {
+function renderOverview(overview: BackupOverview): string[] {
   const { target, items, usage, activity, problems } = overview
   if (target === undefined) return [toDo('Nothing is backed up', NO_TARGET_FIX)]
   const ago = (time: number): string => `${renderDuration(Math.max(0, Date.now() - time))} ago`
@@ -204,8 +189,3 @@ function downloadLines({ target }: BackupOverview): string[] {
       'To change it, give --test-days or --check-days.',
   ]
 }
-
-export const BACKUP_ACTIONS = {
-  ...{ to, show, run, test, check, backups, removeBackups, prune, passphrase, off },
-  ...{ pause: pauseWith(true), resume: pauseWith(false) },
-} as const

@@ -2,21 +2,19 @@
 import { resolve } from 'node:path'
 import { clientOf, type OptionsOf, UsageError } from '@mycelium/component'
 import {
+  type ActionContext,
+  type CommandAction,
   type CommandContext,
   confirm,
   type NodeOptions,
-  pathsOf,
   readLogin,
   readPassword,
 } from '@mycelium/component/cli'
 import { converse } from '@mycelium/component/conversation'
 import { parseMoment } from '../../core/moment.ts'
 import { addressOf } from '../address.ts'
-import type { BridgeRecovery } from '../bridge-target.ts'
 import { BACKUP_COMMANDS, type Commands, type Result } from '../commands.ts'
-
-/** How long the daemon may send no heartbeat. A booting guest can starve it. */
-export const SILENCE_MS_MAX = 120_000
+import { SILENCE_MS_MAX } from '../constants.ts'
 
 export interface Options extends NodeOptions {
   readonly from?: string
@@ -43,21 +41,14 @@ export interface Options extends NodeOptions {
   readonly yes?: boolean
 }
 
-export type Action = (
-  args: readonly string[],
-  options: Options,
-  context: CommandContext,
-  joinBridge?: BridgeRecovery,
-) => Promise<number>
+export type Action = CommandAction<Options>
 
 /** Runs a command in the daemon, and prints the progress of a streamed one. */
 export async function call<Name extends keyof Commands>(
   name: Name,
   input: OptionsOf<Commands[Name]>,
-  options: Options,
-  { signal, note }: CommandContext,
+  { paths, signal, note }: ActionContext,
 ): Promise<Result<Name>> {
-  const paths = pathsOf(options)
   if (!('isStreamed' in BACKUP_COMMANDS[name]))
     return await clientOf(BACKUP_COMMANDS)(name, input, { paths, signal })
   const onMessage = (message: unknown): void => note((message as { readonly line: string }).line)

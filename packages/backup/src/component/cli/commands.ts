@@ -1,20 +1,20 @@
 /** The command line of snapshots and backups. Its actions are loaded when one of them runs. */
 import {
   type Act,
-  addDefaultCommand,
   addNodeOptions,
+  asRaw,
+  commandAction,
   integer,
   internalOf,
+  lazyActions,
   plainCommands,
   serveUntilEnd,
   yesOption,
 } from '@mycelium/component/cli'
-import { EXIT_OK } from '@mycelium/component'
 import { type Command, Option } from 'commander'
 import type { BridgeRecovery } from '../bridge-target.ts'
-import { BACKUP_COMMANDS } from '../commands.ts'
-import type { ACTIONS } from './actions.ts'
-import type { Options } from './client.ts'
+import { BACKUP_COMMANDS, type BackupOverview } from '../commands.ts'
+import { SILENCE_MS_MAX } from '../constants.ts'
 
 const NAME = ['<name>', 'project, VM or volume'] as const
 const NAMES = ['[names...]', 'only these projects, VMs or volumes'] as const
@@ -23,49 +23,59 @@ const URL = [
   'a directory, s3://BUCKET/PATH?endpoint=URL, davs://HOST/DIRECTORY or bridge:BRIDGE/EXPORT',
 ] as const
 
-type Define = (command: Command, action: keyof typeof ACTIONS, description: string) => Command
+const STREAMED = { silenceMs: () => SILENCE_MS_MAX }
+
+const loadSnapshots = () => import('./snapshot-actions.ts')
+const loadBackups = () => import('./backup-actions.ts')
 
 export function addBackupCommands(program: Command, act: Act, joinBridge?: BridgeRecovery): void {
-  const define: Define = (command, action, description) =>
-    addNodeOptions(command.description(description)).action(
-      act(async (options: Options, context) => {
-        const { ACTIONS } = await import('./actions.ts')
-        return await ACTIONS[action](command.args, options, context, joinBridge)
-      }),
-    )
-  addSnapshots(program, act, define)
-  addBackup(program, define)
-  addRestore(program, define)
+  addSnapshots(program, act)
+  addBackup(program, act)
+  addRestore(program, act, joinBridge)
   addWorker(program, act)
 }
 
 const summaryOf = (name: keyof typeof BACKUP_COMMANDS): string => BACKUP_COMMANDS[name].summary
 
-function addSnapshots(program: Command, act: Act, define: Define): void {
+const define = (command: Command, action: ReturnType<Act>, description: string): Command =>
+  addNodeOptions(command.description(description)).action(action)
+
+/** Declares a command that prints the overview, and fails with one of these problems. */
+const reporting = (isFatal: (problem: string) => boolean) => ({
+  loadLines: async () => (await loadBackups()).overviewLines,
+  isFailure: ({ problems }: BackupOverview) => problems.some(({ name }) => isFatal(name)),
+})
+
+function addSnapshots(program: Command, act: Act): void {
+  const run = lazyActions(act, loadSnapshots)
   const snapshot = program.command('snapshot').description('Take, list and remove snapshots')
-  define(snapshot.command('take', { isDefault: true }), 'take', summaryOf('snapshot.take'))
+  define(snapshot.command('take', { isDefault: true }), run('take'), summaryOf('snapshot.take'))
     .argument('[name]', 'project, VM or volume; without one, all snapshots are listed')
     .argument('[snapshot]', 'name of the snapshot (default: its time)')
-  define(snapshot.command('list').alias('ls'), 'snapshots', summaryOf('snapshot.list')).argument(
-    '[name]',
-    NAME[1],
-  )
   const add = plainCommands(snapshot, act, BACKUP_COMMANDS)
+  add('snapshot.list', {
+    alias: 'ls',
+    arguments: { name: ['[name]', NAME[1]] },
+    loadLines: async () => (await loadSnapshots()).snapshotLines,
+  })
   add('snapshot.remove', {
     alias: 'rm',
     arguments: { name: NAME, snapshot: ['<snapshot>', 'name of the snapshot'] },
     value: (_, input) => input,
     sentence: (_, input) => `The snapshot ${input.snapshot} of ${input.name} is removed.`,
   })
-  define(program.command('clone'), 'clone', summaryOf('snapshot.clone'))
-    .argument(...NAME)
-    .argument('<new-name>', 'name of the copy')
-    .option('--from <snapshot>', 'copy this snapshot (default: the present state)')
-  define(
-    program.command('rollback'),
-    'rollback',
-    'Undo the last deploy or update, or return to a snapshot',
-  )
+  const addToProgram = plainCommands(program, act, BACKUP_COMMANDS)
+  addToProgram('snapshot.clone', {
+    ...STREAMED,
+    arguments: { name: NAME, as: ['<new-name>', 'name of the copy'] },
+    input: ({ from, ...names }: { name: string; as: string; from?: string }) => ({
+      ...names,
+      snapshot: from,
+    }),
+    loadLines: async () => (await loadSnapshots()).cloneLines,
+  }).option('--from <snapshot>', 'copy this snapshot (default: the present state)')
+  const rollback = 'Undo the last deploy or update, or return to a snapshot'
+  define(program.command('rollback'), run('rollback'), rollback)
     .argument(...NAME)
     .option('--to <snapshot>', 'return to this snapshot')
     .option('--keep-data', "return only a project's Compose file, its files and its images")
@@ -73,12 +83,14 @@ function addSnapshots(program: Command, act: Act, define: Define): void {
     .addOption(yesOption('do not ask'))
 }
 
-function addBackup(program: Command, define: Define): void {
+function addBackup(program: Command, act: Act): void {
   const backup = program.command('backup').description('Back everything up, and see that it works')
-  define(addDefaultCommand(backup, 'show'), 'show', summaryOf('backup.show'))
+  const run = lazyActions(act, loadBackups)
+  const add = plainCommands(backup, act, BACKUP_COMMANDS)
+  add('backup.show', { ...reporting(() => true), isDefault: true })
   const [periods, days] = [integer(0, 10_000), integer(1, 10_000)]
   withSecrets(
-    define(backup.command('to'), 'to', summaryOf('backup.to')),
+    define(backup.command('to'), run('to'), summaryOf('backup.to')),
     'use the passphrase in this file (default: generate one)',
   )
     .argument(...URL)
@@ -90,38 +102,54 @@ function addBackup(program: Command, define: Define): void {
     .option('--test-days <count>', 'days between tests (default: 7; remote: 90)', days)
     .option('--check-days <count>', 'days to read all data once (default: 30; remote: 90)', days)
     .option('--limit <size>', 'upload at most this much a second, such as 2m; 0 for no limit')
-  define(backup.command('run'), 'run', summaryOf('backup.run')).argument(...NAMES)
-  define(backup.command('test'), 'test', summaryOf('backup.test')).argument(...NAMES)
-  define(backup.command('check'), 'check', summaryOf('backup.check'))
+  const job = { ...STREAMED, arguments: { names: NAMES } }
+  add('backup.run', { ...job, ...reporting((name) => name === 'backup-failed') })
+  const untested = ['backup-test-failed', 'backup-untested']
+  add('backup.test', { ...job, ...reporting((name) => untested.includes(name)) })
+  define(backup.command('check'), run('check'), summaryOf('backup.check'))
     .option('--repair', 'drop damaged data, and back up again')
     .addOption(yesOption('do not ask'))
-  withSource(
-    define(backup.command('list').alias('ls'), 'backups', summaryOf('backup.list')),
-  ).argument('[name]', NAME[1])
-  withChoice(define(backup.command('files'), 'files', "List the files in a project's backup"))
+  const list = add('backup.list', {
+    alias: 'ls',
+    arguments: { name: ['[name]', NAME[1]] },
+    loadInput: async () => (await loadBackups()).readSource,
+    loadLines: async () => (await loadBackups()).backupLines,
+  })
+  withSource(list)
+  const listFiles = lazyActions(act, () => import('./files.ts'))('listFiles')
+  withChoice(define(backup.command('files'), listFiles, "List the files in a project's backup"))
     .argument('<project>', 'project name')
     .argument('[path]', 'VOLUME/PATH, or ./PATH in the project directory')
-  define(backup.command('remove').alias('rm'), 'removeBackups', summaryOf('backup.remove'))
+  define(backup.command('remove').alias('rm'), run('removeBackups'), summaryOf('backup.remove'))
     .argument(...NAME)
     .option('--id <id>', 'delete only the backup with this id')
     .addOption(yesOption('do not ask'))
-  define(backup.command('prune'), 'prune', summaryOf('backup.prune'))
+  define(backup.command('prune'), run('prune'), summaryOf('backup.prune'))
     .option('--plan', 'only say what it would delete')
     .addOption(yesOption('do not ask'))
-  define(backup.command('pause'), 'pause', 'Stop the nightly backups')
-  define(backup.command('resume'), 'resume', 'Resume the nightly backups')
-  define(backup.command('passphrase'), 'passphrase', summaryOf('backup.passphrase'))
-  define(backup.command('off'), 'off', summaryOf('backup.off')).addOption(yesOption('do not ask'))
+  const pausing = (isPaused: boolean) => ({
+    ...reporting(() => false),
+    input: () => ({ isPaused }),
+  })
+  add('backup.pause', { ...pausing(true), description: 'Stop the nightly backups' })
+  add('backup.pause', {
+    ...pausing(false),
+    word: 'resume',
+    description: 'Resume the nightly backups',
+  })
+  add('backup.passphrase', { lines: ({ passphrase }) => asRaw([passphrase]) })
+  define(backup.command('off'), run('off'), summaryOf('backup.off')).addOption(
+    yesOption('do not ask'),
+  )
 }
 
-function addRestore(program: Command, define: Define): void {
-  withChoice(
-    define(
-      program.command('restore'),
-      'restore',
-      'Restore a project, VM, volume or file from a backup',
-    ),
+function addRestore(program: Command, act: Act, joinBridge: BridgeRecovery | undefined): void {
+  const restore = lazyActions(act, loadBackups)('restore')
+  const recover = commandAction(act, async (options, context, [url = '']) =>
+    (await import('./recover.ts')).recover(url, { ...options, joinBridge }, context),
   )
+  const description = 'Restore a project, VM, volume or file from a backup'
+  withChoice(define(program.command('restore'), restore, description))
     .argument(...NAME)
     .option('--as <name>', 'restore it as a copy with this name')
     .addOption(
@@ -131,7 +159,7 @@ function addRestore(program: Command, define: Define): void {
     )
     .option('--to <path>', 'where --file puts it on this machine (default: its name)')
   withSecrets(
-    define(program.command('recover'), 'recover', 'Bring a lost network back from its backups'),
+    define(program.command('recover'), recover, 'Bring a lost network back from its backups'),
     'read the passphrase from this file (default: prompt)',
   )
     .argument(...URL)
@@ -166,13 +194,11 @@ function withChoice(command: Command): Command {
 function addWorker(program: Command, act: Act): void {
   internalOf(program)
     .command('backup-worker')
-    .exitOverride()
     .action(
-      act(async () => {
+      commandAction(act, async () => {
         // It ends when its daemon closes the connection, so that it can still remove its lock.
         const ended = serveUntilEnd({ isDetached: true })
         await (await import('../worker/worker.ts')).runWorker(ended)
-        return EXIT_OK
       }),
     )
 }

@@ -1,15 +1,16 @@
 /** Gets single files out of a project's backup. They are written with the caller's permissions. */
 import { posix } from 'node:path'
 import { PassThrough } from 'node:stream'
-import { CallClient, EXIT_OK, UsageError } from '@mycelium/component'
-import { type CommandContext, pathsOf, renderTable } from '@mycelium/component/cli'
+import { CallClient, UsageError } from '@mycelium/component'
+import { type ActionContext, renderTable } from '@mycelium/component/cli'
 import { type Caller, converse } from '@mycelium/component/conversation'
 import type { AbortOptions } from '@mycelium/interface'
 import { createRemoteDisk, renderSize } from '@mycelium/storage/component'
 import { renderMoment } from '../../core/moment.ts'
 import { openExt4 } from '../../ext4/file-tree.ts'
 import type { BackupInfo, FileEntry, FileTree } from '../../types.ts'
-import { type Action, choiceOf, type Options, SILENCE_MS_MAX, sourceOf } from './client.ts'
+import { SILENCE_MS_MAX } from '../constants.ts'
+import { type Action, choiceOf, type Options, sourceOf } from './client.ts'
 
 /** Where a project's guest keeps its volumes and its directory, on its data disk. */
 const VOLUMES = '/docker/volumes'
@@ -24,7 +25,7 @@ interface Opened {
   readonly kind: string
 }
 
-export const listFiles: Action = async ([name = '', path], options, context) => {
+export const listFiles: Action = async (options, context, [name = '', path]) => {
   const { signal } = context
   const result = await withFiles(name, options, context, async (tree, backup) => {
     const entries =
@@ -42,10 +43,9 @@ export const listFiles: Action = async ([name = '', path], options, context) => 
     `In the backup of ${renderMoment(result.backup.time)}:`,
     ...renderTable(['NAME', 'SIZE', 'CHANGED'], rows),
   ])
-  return EXIT_OK
 }
 
-export const restoreFile: Action = async ([name = ''], options, context) => {
+export const restoreFile: Action = async (options, context, [name = '']) => {
   const { file = '', to = posix.basename(file).replace(/^\.{0,2}$/, name) } = options
   const { signal } = context
   const result = await withFiles(name, options, context, async (tree, backup) => {
@@ -63,7 +63,6 @@ export const restoreFile: Action = async ([name = ''], options, context) => {
       ? [`Left out, as neither file nor link: ${skipped.slice(0, 5).join(', ')}`]
       : []),
   ])
-  return EXIT_OK
 }
 
 async function volumesOf(tree: FileTree, options: AbortOptions): Promise<FileEntry[]> {
@@ -103,7 +102,7 @@ async function locate(tree: FileTree, path: string, options: AbortOptions): Prom
 async function withFiles<Result>(
   name: string,
   options: Options,
-  context: CommandContext,
+  context: ActionContext,
   work: (tree: FileTree, backup: BackupInfo) => Promise<Result>,
 ): Promise<Result> {
   const input = { name, ...choiceOf(options), from: await sourceOf(options, context) }
@@ -127,7 +126,7 @@ async function withFiles<Result>(
   }
   try {
     await converse(
-      pathsOf(options).socket,
+      context.paths.socket,
       { name: 'backup.read', input },
       { signal: context.signal, onMessage, silenceMs: SILENCE_MS_MAX },
     )

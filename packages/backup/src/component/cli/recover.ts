@@ -7,7 +7,6 @@ import {
   clientOf,
   codeOf,
   ConflictError,
-  EXIT_OK,
   isAnswering,
   isRemote,
   NODE_COMMANDS,
@@ -23,11 +22,12 @@ import { renderMoment } from '../../core/moment.ts'
 import { withoutFuture } from '../schedule.ts'
 import { openRepository } from '../../repository.ts'
 import type { BackupInfo, StoredBackup } from '../../types.ts'
+import type { BridgeRecovery } from '../bridge-target.ts'
 import { NETWORK_KEY, RECOVERY_FILE } from '../constants.ts'
 import { encodeHandover } from '../handover.ts'
 import { hasDisk, keyOf, type Manifest, parseManifest } from '../manifest.ts'
 import { MEMBERSHIP_NODES_MIN } from '../policies.ts'
-import { type Action, choiceOf, loginOf, passphraseOf, targetOf } from './client.ts'
+import { choiceOf, loginOf, type Options, passphraseOf, targetOf } from './client.ts'
 
 const CONNECT_MS_MAX = 5_000
 /** Ends the name of the file that marks a restored identity as ours, until the handover exists. */
@@ -35,7 +35,11 @@ const BEGUN_SUFFIX = '.begun'
 /** The settings that a machine has by itself, or that name its own hardware. */
 const OWN_SETTINGS = ['listen', 'announce', 'nodeName']
 
-export const recover: Action = async ([text = ''], options, context, joinBridge) => {
+export async function recover(
+  text: string,
+  { joinBridge, ...options }: Options & { readonly joinBridge?: BridgeRecovery | undefined },
+  context: CommandContext,
+): Promise<void> {
   const { signal, offline } = context
   const paths = pathsOf(options)
   const { until, id } = choiceOf(options)
@@ -100,7 +104,6 @@ export const recover: Action = async ([text = ''], options, context, joinBridge)
         `there are ${MEMBERSHIP_NODES_MIN} full nodes, and then needs your approval on them.`,
     )
   }
-  return EXIT_OK
 }
 
 /** Restores the identity, unless an interrupted attempt has done so. Returns the node's id. */

@@ -1,7 +1,12 @@
 import { EXIT_FAILED, EXIT_OK } from '@mycelium/component'
-import { type CommandContext, renderDuration, renderTable } from '@mycelium/component/cli'
+import {
+  type CommandContext,
+  type PlainLines,
+  renderDuration,
+  renderTable,
+} from '@mycelium/component/cli'
 import { renderMoment } from '../../core/moment.ts'
-import type { Result } from '../commands.ts'
+import type { Commands, Result } from '../commands.ts'
 import { type Action, agrees, call } from './client.ts'
 
 function placeOf({ nodes, isOnCeph }: Result<'snapshot.take'>['snapshot']): string {
@@ -9,55 +14,40 @@ function placeOf({ nodes, isOnCeph }: Result<'snapshot.take'>['snapshot']): stri
   return isOnCeph ? 'Ceph' : nodes.join(', ')
 }
 
-const snapshots: Action = async ([name], options, context) => {
-  const result = await call('snapshot.list', { name }, options, context)
+export const snapshotLines: PlainLines<Commands['snapshot.list']> = (result, typed, { name }) => {
   const rows = result.disks.flatMap((disk) =>
     disk.snapshots.map((one) => [
       ...[disk.name, one.name, renderMoment(one.time), renderDuration(Date.now() - one.time)],
       placeOf(one),
     ]),
   )
-  context.result('mycelium.snapshot.list/1', result, () =>
-    rows.length === 0
-      ? [context.typed(`There are no snapshots. To take one: mycelium snapshot ${name ?? 'NAME'}`)]
-      : renderTable(['NAME', 'SNAPSHOT', 'TAKEN', 'AGE', 'ON'], rows),
-  )
-  return EXIT_OK
+  return rows.length === 0
+    ? [typed(`There are no snapshots. To take one: mycelium snapshot ${name ?? 'NAME'}`)]
+    : renderTable(['NAME', 'SNAPSHOT', 'TAKEN', 'AGE', 'ON'], rows)
 }
 
-const take: Action = async ([name, snapshot], options, context) => {
-  if (name === undefined) return await snapshots([], options, context)
-  const result = await call('snapshot.take', { name, snapshot }, options, context)
+export const take: Action = async (_, context, [name, snapshot]) => {
+  if (name === undefined) {
+    const all = await call('snapshot.list', {}, context)
+    return context.result('mycelium.snapshot.list/1', all, () =>
+      snapshotLines(all, context.typed, {}),
+    )
+  }
+  const result = await call('snapshot.take', { name, snapshot }, context)
   const label = result.snapshot.name
   context.result('mycelium.snapshot.take/1', result, () => [
     `The snapshot ${label} of ${name} is on ${placeOf(result.snapshot)}.`,
     ...result.notes,
     context.typed(`To return to it: mycelium rollback ${name} --to ${label}`),
   ])
-  return EXIT_OK
 }
 
-const clone: Action = async ([name = '', as = ''], options, context) => {
-  const result = await call(
-    'snapshot.clone',
-    { name, as, snapshot: options.from },
-    options,
-    context,
-  )
-  context.result('mycelium.snapshot.clone/1', result, () =>
-    createdLines(`${result.name} is a copy of ${name}.`, result, context),
-  )
-  return EXIT_OK
-}
+export const cloneLines: PlainLines<Commands['snapshot.clone']> = (result, typed, { name }) =>
+  createdLines(`${result.name} is a copy of ${name}.`, result, typed)
 
-const rollback: Action = async ([name = ''], options, context) => {
+export const rollback: Action = async (options, context, [name = '']) => {
   const { to: snapshot, keepData = false } = options
-  const plan = await call(
-    'snapshot.rollback',
-    { name, snapshot, keepData, isPlan: true },
-    options,
-    context,
-  )
+  const plan = await call('snapshot.rollback', { name, snapshot, keepData, isPlan: true }, context)
   const version =
     plan.revertsTo === 'newer' ? 'the newer version that it had before' : 'its previous version'
   const lines = keepData
@@ -66,16 +56,12 @@ const rollback: Action = async ([name = ''], options, context) => {
         ...plan.changes.map((one) => `  ${one}`),
       ]
     : plan.changes
-  if (options.plan) {
-    context.result('mycelium.snapshot.rollback/1', plan, () => lines)
-    return EXIT_OK
-  }
+  if (options.plan) return context.result('mycelium.snapshot.rollback/1', plan, () => lines)
   if (!(await agrees(lines, options, context))) return EXIT_FAILED
   // Naming the snapshot keeps a deploy in between from changing what was agreed to.
   const result = await call(
     'snapshot.rollback',
     { name, snapshot: plan.to?.name, keepData },
-    options,
     context,
   )
   const flags = result.undo ? `--to ${result.undo.name}` : '--keep-data'
@@ -94,7 +80,7 @@ const rollback: Action = async ([name = ''], options, context) => {
 export function createdLines(
   first: string,
   { kind, name, isIsolated, notes }: Result<'snapshot.clone'>,
-  { typed }: CommandContext,
+  typed: CommandContext['typed'],
 ): string[] {
   const connect =
     kind === 'project' ? `mycelium deploy --name ${name}` : `mycelium vm connect ${name}`
@@ -108,5 +94,3 @@ export function createdLines(
     (line) => typed(line),
   )
 }
-
-export const SNAPSHOT_ACTIONS = { take, snapshots, clone, rollback } as const

@@ -2,29 +2,24 @@
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { ConflictError, EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
-import { acceptLosses, asRaw, type CommandContext, type NodeOptions } from '@mycelium/component/cli'
+import { ConflictError, EXIT_FAILED, UsageError } from '@mycelium/component'
+import { acceptLosses, asRaw, type CommandAction } from '@mycelium/component/cli'
 import { parseDataPath } from '../../core/data/copy-plan.ts'
 import { PATH_FORMS } from '../../core/data/path-forms.ts'
-import { envLine } from '../../core/model/variables.ts'
 import { callProject } from '../client.ts'
 import type { Input } from '../commands.ts'
 import { originalFile } from '../schemas/data-commands.ts'
 import { copyFromProject, copyToProject } from './copy.ts'
-import { fileLines, renderBytes, volumeLines } from './data-lines.ts'
+import { renderBytes } from './data-lines.ts'
 import { initOf } from './project-actions.ts'
 
-export interface DataOptions extends NodeOptions {
+interface DataOptions {
   readonly followLink?: true
   readonly recursive?: true
   readonly yes?: true
 }
 
-type Action = (
-  args: readonly string[],
-  options: DataOptions,
-  context: CommandContext,
-) => Promise<number>
+type Action = CommandAction<DataOptions>
 
 function placeOf(text: string): Input<'project.files'> | undefined {
   const parsed = parseDataPath(text)
@@ -33,20 +28,16 @@ function placeOf(text: string): Input<'project.files'> | undefined {
   return { name, ...place }
 }
 
-function requirePlace(text: string): Input<'project.files'> {
-  const place = placeOf(text)
-  if (place === undefined) throw new UsageError(`${text} is not of the form ${PATH_FORMS}`)
+export function requirePlace({ path }: { readonly path: string }): Input<'project.files'> {
+  const place = placeOf(path)
+  if (place === undefined) throw new UsageError(`${path} is not of the form ${PATH_FORMS}`)
   return place
 }
 
-const cp: Action = async ([source = '', destination = ''], options, context) => {
+export const cp: Action = async (options, context, [source = '', destination = '']) => {
   if (source === '' || destination === '') throw new UsageError('a path must not be empty')
   const [from, to] = [placeOf(source), placeOf(destination)]
-  const init = {
-    ...initOf(options, context),
-    followsLink: options.followLink === true,
-    note: context.note,
-  }
+  const init = { ...initOf(context), followsLink: options.followLink === true, note: context.note }
   let bytes: number
   if (from && !to) bytes = await copyFromProject(from, destination, init)
   else if (to && !from) bytes = await copyToProject(source, to, init)
@@ -59,19 +50,12 @@ const cp: Action = async ([source = '', destination = ''], options, context) => 
       `Copied ${renderBytes(bytes)} to ${destination}`,
     ])
   }
-  return EXIT_OK
 }
 
-const ls: Action = async ([path = ''], options, context) => {
-  const result = await callProject('project.files', requirePlace(path), initOf(options, context))
-  context.result('mycelium.project.files/1', result, () => fileLines(result))
-  return EXIT_OK
-}
-
-const rm: Action = async ([path = ''], options, context) => {
-  const input = { ...requirePlace(path), isRecursive: options.recursive === true }
+export const rm: Action = async (options, context, [path = '']) => {
+  const input = { ...requirePlace({ path }), isRecursive: options.recursive === true }
   const remove = (sparesShares: boolean) =>
-    callProject('project.remove-files', { ...input, sparesShares }, initOf(options, context))
+    callProject('project.remove-files', { ...input, sparesShares }, initOf(context))
   if ((await remove(options.yes !== true)).isSpared) {
     const loss =
       `${path} is on a share, so this deletes its files from the NAS. ` +
@@ -83,42 +67,18 @@ const rm: Action = async ([path = ''], options, context) => {
     await remove(false)
   }
   context.result('mycelium.project.remove-files/1', { path }, () => [`Removed ${path}`])
-  return EXIT_OK
 }
 
-const volumes: Action = async ([name = ''], options, context) => {
-  const result = await callProject('project.volumes', { name }, initOf(options, context))
-  context.result('mycelium.project.volumes/1', result, () => volumeLines(name, result))
-  return EXIT_OK
-}
-
-const deleteVolume: Action = async ([name = '', volume = ''], options, context) => {
-  const init = initOf(options, context)
-  const result = await callProject('project.remove-volume', { name, volume }, init)
-  context.result('mycelium.project.remove-volume/1', result, () => [
-    `The volume ${result.volume} and its data are deleted.`,
-  ])
-  return EXIT_OK
-}
-
-const passwords: Action = async ([name = ''], options, context) => {
-  const result = await callProject('project.passwords', { name }, initOf(options, context))
-  context.result('mycelium.project.passwords/1', result, () =>
-    asRaw(Object.entries(result.passwords).map(envLine).sort()),
-  )
-  return EXIT_OK
-}
-
-const compose: Action = async ([name = '', folder], options, context) => {
-  const result = await callProject('project.file', { name }, initOf(options, context))
+export const compose: Action = async (options, context, [name = '', folder]) => {
+  const result = await callProject('project.file', { name }, initOf(context))
   const { files, uploaded } = result
   if (files[0] === undefined)
     throw new UsageError(`${name} has no Compose file on its disk, until a deploy has succeeded`)
   const { text } = files[0]
-  if (folder === undefined) {
-    context.result('mycelium.project.file/1', result, () => asRaw(text.trimEnd().split('\n')))
-    return EXIT_OK
-  }
+  if (folder === undefined)
+    return context.result('mycelium.project.file/1', result, () =>
+      asRaw(text.trimEnd().split('\n')),
+    )
   // The paths come from a guest, by way of a node that may be another person's.
   if (!files.every((file) => originalFile.safeParse(file).success))
     throw new UsageError(`${name} names a file outside its directory, so nothing was written`)
@@ -140,25 +100,4 @@ const compose: Action = async ([name = '', folder], options, context) => {
       ? [`Before you deploy them, add these from a backup or with cp: ${uploaded.join(', ')}`]
       : []),
   ])
-  return EXIT_OK
 }
-
-const deployLog: Action = async ([name = ''], options, context) => {
-  const result = await callProject('project.deploy-log', { name }, initOf(options, context))
-  context.result('mycelium.project.deploy-log/1', result, () =>
-    result.lines.length > 0 ? result.lines : [`No output of a deploy of ${name} is kept.`],
-  )
-  return EXIT_OK
-}
-
-/** The actions, by command name. */
-export const DATA_ACTIONS = {
-  cp,
-  ls,
-  rm,
-  volumes,
-  'delete-volume': deleteVolume,
-  passwords,
-  compose,
-  'deploy-log': deployLog,
-} as const

@@ -1,10 +1,11 @@
 /** Formats a project's volumes, files and passwords. */
-import { renderTable } from '@mycelium/component/cli'
+import { asRaw, type PlainLines, renderTable } from '@mycelium/component/cli'
 import { bytesText } from '@mycelium/component/core'
 import { writablePaths } from '../../core/apply/guest-model.ts'
 import type { ProjectSource } from '../../core/model/project-source.ts'
 import { emptyVolumes, shortVolumeName } from '../../core/apply/volume-changes.ts'
-import type { Result } from '../commands.ts'
+import { envLine } from '../../core/model/variables.ts'
+import type { Commands, Result } from '../commands.ts'
 import { rows } from './deploy/lines.ts'
 
 export function renderBytes(bytes: number): string {
@@ -35,11 +36,8 @@ export function dataLines(source: ProjectSource, isNew: boolean): string[] {
   ]
 }
 
-export function volumeLines(
-  project: string,
-  { volumes }: Result<'project.volumes'>,
-): readonly string[] {
-  if (volumes.length === 0) return [`${project} has no volumes.`]
+export const volumeLines: PlainLines<Commands['project.volumes']> = ({ volumes }, _, input) => {
+  if (volumes.length === 0) return [`${input.name} has no volumes.`]
   const table = volumes.map(({ name, bytes, users }) => [
     shortVolumeName(name),
     bytes === undefined ? 'unknown' : renderBytes(bytes),
@@ -61,3 +59,6 @@ export function fileLines({ entries, omitted }: Result<'project.files'>): string
     ...(omitted > 0 ? [`and ${omitted} more`] : []),
   ]
 }
+
+export const passwordLines = ({ passwords }: Result<'project.passwords'>): readonly string[] =>
+  asRaw(Object.entries(passwords).map(envLine).sort())

@@ -2,12 +2,14 @@ import {
   type AddCommand,
   addNodeOptions,
   integer,
+  lazyActions,
+  plainCommands,
   printVerbatim,
   yesOption,
 } from '@mycelium/component/cli'
 import { type Command, Option } from 'commander'
 import { DAYS, UPDATED_PARTS } from '../../constants.ts'
-import type { ACTIONS, Options } from './project-actions.ts'
+import { PROJECT_COMMANDS } from '../commands.ts'
 
 const PROJECT = ['<project>', 'project name'] as const
 const SERVICES = ['[services...]', 'limit the command to these services'] as const
@@ -23,21 +25,22 @@ const DESCRIPTIONS = {
   rm: 'Remove a project and all its data',
 }
 
+const load = () => import('./project-actions.ts')
+
 /** Adds the commands that operate on existing projects. */
 export const addProjectCommands: AddCommand = (program, act) => {
-  const add = (word: keyof typeof ACTIONS): Command => {
-    const command = program.command(word).description(DESCRIPTIONS[word])
-    if (word === 'logs' || word === 'exec') printVerbatim(command)
-    return addNodeOptions(command).action(
-      act(async (options: Options, context) => {
-        const { ACTIONS } = await import('./project-actions.ts')
-        const words = word === 'exec' ? withSeparator(command) : command.args
-        return await ACTIONS[word](words, options, context)
-      }),
-    )
-  }
-  add('ps').argument('[project]', 'show only this project')
-  add('logs')
+  const run = lazyActions(act, load)
+  const add = (word: 'logs' | 'exec' | 'update'): Command =>
+    addNodeOptions(program.command(word).description(DESCRIPTIONS[word])).action(run(word))
+  const addPlain = plainCommands(program, act, PROJECT_COMMANDS)
+  addPlain('project.list', {
+    word: 'ps',
+    description: DESCRIPTIONS.ps,
+    arguments: { name: ['[project]', 'show only this project'] },
+    input: ({ name }) => ({ name, withUsage: true }),
+    loadLines: async () => (await load()).listLines,
+  })
+  printVerbatim(add('logs'))
     .argument(...PROJECT)
     .argument(...SERVICES)
     .option('-f, --follow', 'keep printing new output')
@@ -46,7 +49,27 @@ export const addProjectCommands: AddCommand = (program, act) => {
       'show only this many recent lines of each service',
       integer(0, Number.MAX_SAFE_INTEGER),
     )
-  add('exec')
+  addExecOptions(printVerbatim(add('exec')))
+  for (const word of ['restart', 'stop', 'start'] as const)
+    addPlain(`project.${word}`, {
+      description: DESCRIPTIONS[word],
+      arguments: { name: PROJECT, services: SERVICES },
+      loadLines: async () => (await load()).changeLines,
+      isFailure: ({ project }) => word !== 'stop' && project.state === 'degraded',
+    })
+  addUpdateOptions(add('update'))
+  addPlain('project.remove', {
+    word: 'rm',
+    description: DESCRIPTIONS.rm,
+    arguments: { name: PROJECT },
+    sentence: (_, { name }) => `${name} and its data are removed.`,
+  })
+    .option('--volumes', 'confirm that its volumes, files and passwords are deleted')
+    .addOption(yesOption('the same as --volumes').implies({ volumes: true }))
+}
+
+function addExecOptions(exec: Command): void {
+  exec
     .argument(...PROJECT)
     .argument('<service>', 'service to run the command in; -- stands for the only one')
     .argument('[command...]', 'program and its arguments')
@@ -67,15 +90,6 @@ export const addProjectCommands: AddCommand = (program, act) => {
     // Accept Docker's habitual -it, which is the default here.
     .addOption(new Option('-i').hideHelp())
     .addOption(new Option('-t').hideHelp())
-  for (const word of ['restart', 'stop', 'start'] as const)
-    add(word)
-      .argument(...PROJECT)
-      .argument(...SERVICES)
-  addUpdateOptions(add('update'))
-  add('rm')
-    .argument(...PROJECT)
-    .option('--volumes', 'confirm that its volumes, files and passwords are deleted')
-    .addOption(yesOption('the same as --volumes').implies({ volumes: true }))
 }
 
 function addUpdateOptions(update: Command): void {
@@ -96,13 +110,4 @@ function addUpdateOptions(update: Command): void {
     .addOption(new Option('--day <day>', 'open the window only on this day').choices(DAYS))
     .option('--time-zone <zone>', "the window's time zone (default: this machine's)")
     .option('--all', "set the network's window, for all projects without their own")
-}
-
-/** Returns the arguments of `exec`, with a `--` after the project, which Commander drops. */
-function withSeparator({ args, parent }: Command): readonly string[] {
-  // SAFETY: Commander keeps the words that it has parsed, but does not declare that.
-  const { rawArgs } = parent as unknown as { readonly rawArgs: readonly string[] }
-  const isAfterProject =
-    rawArgs.includes('--') && rawArgs.indexOf('--') === rawArgs.length - args.length
-  return isAfterProject ? args.toSpliced(1, 0, '--') : args
 }

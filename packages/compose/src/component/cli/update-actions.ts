@@ -53,7 +53,7 @@ export async function schedule(
   options: UpdateOptions,
   init: ProjectCallInit,
   context: CommandContext,
-): Promise<number> {
+): Promise<void> {
   const { only: part = 'images' } = options
   const result =
     name === undefined
@@ -77,7 +77,6 @@ export async function schedule(
         'com.centurylinklabs.watchtower.enable=false.',
     ),
   ])
-  return EXIT_OK
 }
 
 function windowOf({ schedule = '', day, timeZone }: UpdateOptions) {

@@ -1,16 +1,15 @@
-import { clientOf, EXIT_OK, UsageError } from '@mycelium/component'
+import { UsageError } from '@mycelium/component'
 import {
+  type ActionContext,
   type AddCommand,
-  addNodeOptions,
-  type CommandContext,
-  type NodeOptions,
-  pathsOf,
   plainCommands,
   readPassword,
 } from '@mycelium/component/cli'
 import { SHARE_COMMANDS, type ShareView } from './commands.ts'
 
-interface Options extends NodeOptions {
+interface NewShare {
+  readonly name: string
+  readonly url: string
   readonly user?: string
   readonly passwordFile?: string
   readonly replace?: boolean
@@ -30,17 +29,22 @@ export const addShare: AddCommand = (program, act) => {
       none: NONE,
     },
   })
-  const adding = share
-    .command('add')
-    .description(SHARE_COMMANDS['share.add'].summary)
-    .argument('<name>', 'share name')
-    .argument('<url>', 'nfs://SERVER/PATH or smb://SERVER/SHARE')
-    .option('--user <user>', 'log in to an SMB share as this user (default: guest access)')
-    .option('--password-file <file>', "read the user's password from this file (default: prompt)")
-    .option('--replace', 'change the URL or the credentials of an existing share')
-  addNodeOptions(adding).action(
-    act((options: Options, context) => addOne(adding.args, options, context)),
-  )
+  add('share.add', {
+    arguments: {
+      name: ['<name>', 'share name'],
+      url: ['<url>', 'nfs://SERVER/PATH or smb://SERVER/SHARE'],
+    },
+    options: [
+      ['--user <user>', 'log in to an SMB share as this user (default: guest access)'],
+      ['--password-file <file>', "read the user's password from this file (default: prompt)"],
+      ['--replace', 'change the URL or the credentials of an existing share'],
+    ],
+    loadInput: async () => readShare,
+    lines: ({ share: added }, typed, { name }) => [
+      `${name} is ${added.url}. A project mounts it from its own LAN address.`,
+      typed(nextStep(name, added)),
+    ],
+  })
   add('share.remove', {
     alias: 'rm',
     arguments: { name: ['<name>', 'share name'] },
@@ -48,30 +52,17 @@ export const addShare: AddCommand = (program, act) => {
   })
 }
 
-async function addOne(
-  [name = '', url = '']: readonly string[],
-  options: Options,
-  context: CommandContext,
-): Promise<number> {
-  const { user, passwordFile: file, replace } = options
+async function readShare({ user, passwordFile: file, ...share }: NewShare, context: ActionContext) {
   if (user === undefined && file !== undefined) throw new UsageError('--password-file needs --user')
-  const source = { what: 'password', flag: '--password-file', file }
-  const login =
-    user === undefined
-      ? undefined
-      : { user, password: (await readPassword(source, context)).reveal() }
-  const init = { paths: pathsOf(options), signal: context.signal }
-  const result = await clientOf(SHARE_COMMANDS)('share.add', { name, url, login, replace }, init)
-  const { share } = result
-  const next =
-    share.usedBy.length > 0
-      ? `To apply this, deploy again: ${usersOf(share)}`
-      : `To use it for a host path of a Compose file: mycelium deploy --share /mnt/${name}=${name}`
-  context.result('mycelium.share.add/1', result, () => [
-    `${name} is ${share.url}. A project mounts it from its own LAN address.`,
-    context.typed(next),
-  ])
-  return EXIT_OK
+  if (user === undefined) return share
+  const password = await readPassword({ what: 'password', flag: '--password-file', file }, context)
+  return { ...share, login: { user, password: password.reveal() } }
+}
+
+function nextStep(name: string, share: ShareView): string {
+  return share.usedBy.length > 0
+    ? `To apply this, deploy again: ${usersOf(share)}`
+    : `To use it for a host path of a Compose file: mycelium deploy --share /mnt/${name}=${name}`
 }
 
 const usersOf = ({ usedBy }: ShareView): string => usedBy.map(({ project }) => project).join(', ')

@@ -1,5 +1,4 @@
-import { EXIT_OK } from '@mycelium/component'
-import type { AddCommand } from '@mycelium/component/cli'
+import { type AddCommand, commandAction } from '@mycelium/component/cli'
 import { Argument, type Command } from 'commander'
 import type { CommandTree, Shell } from '../../core/completion.ts'
 
@@ -7,22 +6,20 @@ const NAMES = ['mycelium', 'myc']
 
 /** Adds `mycelium completion SHELL`. */
 export const addCompletion: AddCommand = (program, act) => {
-  const command = program
+  program
     .command('completion')
     .description('Print a shell completion script')
     .addArgument(
       new Argument('<shell>', 'shell to print the script for').choices(['bash', 'zsh', 'fish']),
     )
-  command.action(
-    act(async (_options: object, { print }) => {
-      const { renderCompletion } = await import('../../core/completion.ts')
-      const [shell = 'bash'] = command.args
-      // SAFETY: Commander has validated the argument against the choices.
-      const script = renderCompletion(shell as Shell, treeOf(program), NAMES)
-      for (const line of script.trimEnd().split('\n')) print(line)
-      return EXIT_OK
-    }),
-  )
+    .action(
+      commandAction(act, async (_, { print }, [shell]) => {
+        const { renderCompletion } = await import('../../core/completion.ts')
+        // SAFETY: Commander has validated the argument against the choices.
+        const script = renderCompletion(shell as Shell, treeOf(program), NAMES)
+        for (const line of script.trimEnd().split('\n')) print(line)
+      }),
+    )
 }
 
 function treeOf(command: Command): CommandTree {

@@ -1,24 +1,11 @@
 /** Runs `mycelium config show` and `mycelium config validate`. */
-import { EXIT_OK } from '@mycelium/component'
-import {
-  type CommandContext,
-  findNode,
-  type NodeOptions,
-  pathsOf,
-  renderTable,
-} from '@mycelium/component/cli'
+import { type CommandAction, findNode, pathsOf, renderTable } from '@mycelium/component/cli'
 import { valuesOf } from '../../config/config.ts'
 import { checkConfig, configOf, warnOfIgnored } from '../../config/read-config.ts'
 import { runCommand } from '../run-command.ts'
 
-export interface ShowOptions extends NodeOptions {
-  readonly effective?: true
-}
-
-export async function showConfig(
-  { effective, ...options }: ShowOptions,
-  context: CommandContext,
-): Promise<number> {
+export const showConfig: CommandAction<{ readonly effective?: true }> = async (given, context) => {
+  const { effective, ...options } = given
   const { signal, result } = context
   const paths = pathsOf(effective ? await findNode(options, context) : options)
   await warnOfIgnored(options, context)
@@ -35,20 +22,15 @@ export async function showConfig(
       ]),
     ),
   )
-  return EXIT_OK
 }
 
-export async function validateConfig(
-  options: NodeOptions,
-  { result, note }: CommandContext,
-): Promise<number> {
+export const validateConfig: CommandAction = async (options, { paths, result, note }) => {
   await warnOfIgnored(options, { note })
-  const { configFolder } = pathsOf(options)
-  const effective = await configOf(pathsOf(options))
+  const { configFolder } = paths
+  const effective = await configOf(paths)
   await checkConfig(effective)
   for (const line of effective.ignored) note(`warning: ${line}`)
   result('mycelium.config.validate/1', { ok: true, folder: configFolder }, () => [
     `the configuration in ${configFolder} is valid`,
   ])
-  return EXIT_OK
 }

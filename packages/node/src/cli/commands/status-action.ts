@@ -28,7 +28,7 @@ const POLL_INTERVAL_MS = 200
 /** The minimum time that the daemon gets to respond, even after the deadline. */
 const LAST_POLL_MS = 1_000
 
-export interface StatusOptions extends NodeOptions {
+interface StatusOptions extends NodeOptions {
   readonly wait?: true
   /** The time limit of `--wait`, in seconds. */
   readonly timeout: number

@@ -1,20 +1,22 @@
 import { NODE_COMMANDS } from '@mycelium/component'
-import { type AddCommand, addNodeOptions, integer, plainCommands } from '@mycelium/component/cli'
-import type { StatusOptions } from './status-action.ts'
+import {
+  type AddCommand,
+  addNodeOptions,
+  integer,
+  lazyActions,
+  plainCommands,
+} from '@mycelium/component/cli'
 
 const load = () => import('./status-action.ts')
 
 /** Adds `mycelium status` and `mycelium nodes`. */
 export const addStatus: AddCommand = (program, act) => {
-  addNodeOptions(
-    program
-      .command('status')
-      .description('Show node and network status')
-      .option('--wait', 'wait until the node is ready')
-      .option('--timeout <seconds>', 'time limit for --wait', integer(1, 86_400), 60),
-  ).action(
-    act(async (options: StatusOptions, context) => (await load()).showStatus(options, context)),
-  )
+  const status = program
+    .command('status')
+    .description('Show node and network status')
+    .option('--wait', 'wait until the node is ready')
+    .option('--timeout <seconds>', 'time limit for --wait', integer(1, 86_400), 60)
+  addNodeOptions(status).action(lazyActions(act, load)('showStatus'))
   const add = plainCommands(program, act, NODE_COMMANDS)
   add('nodes', {
     description: 'List the nodes of the network',

@@ -1,21 +1,23 @@
 import { EXIT_NOT_READY, EXIT_OK, UsageError } from '@mycelium/component'
 import {
-  type Act,
+  type ActionContext,
   type AddCommand,
   addNodeOptions,
-  type CommandContext,
+  type AddPlainCommand,
+  commandAction,
+  type CommandAction,
   integer,
-  type NodeOptions,
-  pathsOf,
   plainCommands,
   readLogin,
   renderDuration,
   renderTable,
+  repeated,
 } from '@mycelium/component/cli'
-import type { Command } from 'commander'
 import { type FoundService, type OwnInstance, runCommand, SERVICE_COMMANDS } from './commands.ts'
 
-interface RegisterOptions extends NodeOptions {
+interface Registration {
+  readonly service: string
+  readonly command: string[]
   readonly instance: string
   readonly endpoint?: string[]
   readonly http?: string
@@ -26,7 +28,7 @@ interface RegisterOptions extends NodeOptions {
   readonly passAfter?: number
 }
 
-interface FindOptions extends NodeOptions {
+interface FindOptions {
   readonly seed?: string
   readonly loginFile?: string
 }
@@ -46,7 +48,7 @@ export const addService: AddCommand = (program, act) => {
         instances.map((one) => [one.service, one.instance, one.endpoints.join(' '), healthOf(one)]),
     },
   })
-  addRegister(group, act)
+  addRegister(add)
   add('service.deregister', {
     arguments: { service: ['<service>', 'service name'] },
     options: [['--instance <name>', INSTANCE_HELP, String, 'default']],
@@ -59,43 +61,34 @@ export const addService: AddCommand = (program, act) => {
     .argument('[service]', 'service name')
     .option('--seed <url>', "read the service's seed file instead; this needs no node")
     .option('--login-file <file>', 'read USER:PASSWORD or KEY:SECRET for --seed from this file')
-  addNodeOptions(finding).action(
-    act((options: FindOptions, context) => find(finding.args[0], options, context)),
-  )
+  addNodeOptions(finding).action(commandAction(act, find))
 }
 
-function addRegister(group: Command, act: Act): void {
-  const command = group
-    .command('register')
-    .description(SERVICE_COMMANDS['service.register'].summary)
-    .argument('<service>', 'service name')
-    .argument('[command...]', 'after --, a probe that must exit with 0')
-    .option('--instance <name>', INSTANCE_HELP, 'default')
-    .option(
-      '--endpoint <address>',
-      'where other machines reach it; may be repeated',
-      (text: string, earlier: readonly string[] = []) => [...earlier, text],
-    )
-    .option('--http <url>', 'probe this URL, or this path on the first HTTP endpoint')
-    .option('--tcp <address>', 'probe by connecting to HOST:PORT')
-    .option('--every <seconds>', 'time between probes (default: 5)', integer(1, 3_600))
-    .option('--timeout <seconds>', 'timeout of a probe (default: 2)', integer(1, 60))
-    .option(
-      '--fail-after <count>',
-      'failures in a row until it fails (default: 3)',
-      integer(1, 100),
-    )
-    .option('--pass-after <count>', 'passes in a row until it passes (default: 1)', integer(1, 100))
-  addNodeOptions(command).action(
-    act((options: RegisterOptions, context) => register(command.args, options, context)),
-  )
+function addRegister(add: AddPlainCommand<typeof SERVICE_COMMANDS>): void {
+  add('service.register', {
+    arguments: {
+      service: ['<service>', 'service name'],
+      command: ['[command...]', 'after --, a probe that must exit with 0'],
+    },
+    options: [
+      ['--instance <name>', INSTANCE_HELP, String, 'default'],
+      ['--endpoint <address>', 'where other machines reach it; may be repeated', repeated],
+      ['--http <url>', 'probe this URL, or this path on the first HTTP endpoint'],
+      ['--tcp <address>', 'probe by connecting to HOST:PORT'],
+      ['--every <seconds>', 'time between probes (default: 5)', integer(1, 3_600)],
+      ['--timeout <seconds>', 'timeout of a probe (default: 2)', integer(1, 60)],
+      ['--fail-after <count>', 'failures in a row until it fails (default: 3)', integer(1, 100)],
+      ['--pass-after <count>', 'passes in a row until it passes (default: 1)', integer(1, 100)],
+    ],
+    input: checkRegistration,
+    lines: (own, _, { service, instance }) => [
+      `registered ${service}/${instance}: ${healthOf(own)}`,
+      ...own.seedUrls.map((url) => `seed file: ${url}`),
+    ],
+  })
 }
 
-async function register(
-  [service = '', ...command]: readonly string[],
-  options: RegisterOptions,
-  { signal, result }: CommandContext,
-): Promise<number> {
+function checkRegistration({ service, command, ...options }: Registration) {
   const { instance, endpoint: endpoints = [], http, tcp, every, timeout } = options
   const { failAfter, passAfter } = options
   const probe = {
@@ -117,20 +110,14 @@ async function register(
   if (hasProbe && [http, tcp, command[0]].filter((one) => one !== undefined).length !== 1) {
     throw new UsageError('a probe needs exactly one of --http, --tcp and a command after --')
   }
-  const input = { service, instance, endpoints, ...(hasProbe && { probe }) }
-  const own = await runCommand('service.register', input, { paths: pathsOf(options), signal })
-  result('mycelium.service.register/1', own, () => [
-    `registered ${service}/${instance}: ${healthOf(own)}`,
-    ...own.seedUrls.map((url) => `seed file: ${url}`),
-  ])
-  return EXIT_OK
+  return { service, instance, endpoints, ...(hasProbe && { probe }) }
 }
 
 function healthOf({ health, failure }: OwnInstance): string {
   return failure === undefined ? health : `${health} (${failure})`
 }
 
-async function find(service: string | undefined, options: FindOptions, context: CommandContext) {
+const find: CommandAction<FindOptions> = async (options, context, [service]) => {
   const found = await findBy(service, options, context)
   context.result('mycelium.service.find/1', found, () => describeFound(found))
   for (const { why } of found.dropped) context.note(`a seed file is dropped: ${why}`)
@@ -142,16 +129,16 @@ async function find(service: string | undefined, options: FindOptions, context: 
 
 async function findBy(
   service: string | undefined,
-  options: FindOptions,
-  { signal }: CommandContext,
+  { seed, loginFile }: FindOptions,
+  context: ActionContext,
 ): Promise<FoundService> {
-  const { seed, loginFile } = options
   if (seed === undefined && service !== undefined && loginFile === undefined) {
-    return await runCommand('service.find', { service }, { paths: pathsOf(options), signal })
+    return await runCommand('service.find', { service }, context)
   }
   if (seed === undefined || service !== undefined) {
     throw new UsageError('give either a service name, or --seed and optionally --login-file')
   }
+  const { signal } = context
   const login = loginFile === undefined ? undefined : await readLogin(loginFile, signal)
   return await (await import('./find.ts')).findAsClient(seed, { login, signal })
 }

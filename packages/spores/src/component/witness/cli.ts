@@ -1,17 +1,11 @@
 import { setTimeout } from 'node:timers/promises'
+import { clientOf, NODE_COMMANDS, type NodeStatus, type ResultOf } from '@mycelium/component'
 import {
-  clientOf,
-  EXIT_OK,
-  NODE_COMMANDS,
-  type NodeStatus,
-  type ResultOf,
-} from '@mycelium/component'
-import {
+  type ActionContext,
   type AddCommand,
   addNodeOptions,
-  type CommandContext,
-  type NodeOptions,
-  pathsOf,
+  commandAction,
+  type CommandAction,
   plainCommands,
   readLogin,
 } from '@mycelium/component/cli'
@@ -26,7 +20,7 @@ const POLL_INTERVAL_MS = 250
 /** The limits of a pair that pass while a new witness is being set up. */
 const TRANSIENT: readonly string[] = ['forming', 'unable', 'catching-up']
 
-interface AddOptions extends NodeOptions {
+interface AddOptions {
   readonly loginFile?: string
   readonly anonymous?: true
 }
@@ -58,9 +52,7 @@ export const addWitness: AddCommand = (program, act) => {
       'read USER:PASSWORD or KEY:SECRET from this file; - for standard input',
     )
     .addOption(new Option('--anonymous', 'connect without credentials').conflicts('loginFile'))
-  addNodeOptions(adding).action(
-    act((options: AddOptions, context) => add(adding.args[0] ?? '', options, context)),
-  )
+  addNodeOptions(adding).action(commandAction(act, add))
   addPlain('place.remove', {
     description: 'Remove a witness, leaving its files in place',
     arguments: { place: ['<witness>', 'witness ID or URL'] },
@@ -78,35 +70,25 @@ export function describeServer({ servedBy: [one, other] }: WitnessView): readonl
     : ['served by the computer that both nodes run on: a daemon may fail, but not that computer']
 }
 
-async function add(text: string, options: AddOptions, context: CommandContext): Promise<number> {
-  const { signal } = context
+const add: CommandAction<AddOptions> = async (options, context, [text = '']) => {
   const { url, kind } = (await import('./address.ts')).addressOf(text)
   const isAsked = options.loginFile !== undefined || (kind !== 'folder' && !options.anonymous)
-  const login = isAsked ? await readLogin(options.loginFile, signal) : undefined
+  const login = isAsked ? await readLogin(options.loginFile, context.signal) : undefined
   context.hint('testing that the witness creates files atomically')
-  const result = await runCommand(
-    'place.add',
-    { url, ...login },
-    { paths: pathsOf(options), signal },
-  )
+  const result = await runCommand('place.add', { url, ...login }, context)
   const isAwaited = context.isForPeople && result.keepersCount === 2
   // The witness is added, even if the status is not available.
   const unknown = [context.typed('mycelium status shows which machine may fail now')]
-  const outlook = isAwaited
-    ? ((await describeOutlook(options, context).catch(() => {})) ?? unknown)
-    : []
+  const outlook = isAwaited ? ((await describeOutlook(context).catch(() => {})) ?? unknown) : []
   context.result('mycelium.place.add/1', result, () => [...describeAdded(result), ...outlook])
-  return EXIT_OK
 }
 
 /** Waits until the witness has its vote, and says which machine may fail and what to do next. */
-async function describeOutlook(
-  options: NodeOptions,
-  { signal, typed }: CommandContext,
-): Promise<readonly string[] | undefined> {
+async function describeOutlook(context: ActionContext): Promise<readonly string[] | undefined> {
+  const { signal, typed } = context
   const endMs = performance.now() + VOTE_MS_MAX
   for (;;) {
-    const status = await clientOf(NODE_COMMANDS)('status', {}, { paths: pathsOf(options), signal })
+    const status = await clientOf(NODE_COMMANDS)('status', {}, context)
     const { primary } = status as NodeStatus & StateStatus
     const { pair } = primary
     const isForming = pair === undefined || TRANSIENT.includes(pair.limit?.why ?? '')

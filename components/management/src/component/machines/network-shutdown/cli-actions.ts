@@ -9,11 +9,11 @@ import {
   NODE_COMMANDS,
   NotReadyError,
 } from '@mycelium/component'
-import { type CommandContext, confirm, type NodeOptions, pathsOf } from '@mycelium/component/cli'
+import { type ActionContext, confirm } from '@mycelium/component/cli'
 import { MACHINE_COMMANDS, SHUTDOWN_SECONDS, type ShutdownReport } from '../commands.ts'
 import { isMachine } from '../is-machine.ts'
 
-interface Options extends NodeOptions {
+interface Options {
   readonly yes?: true
   /** The time limit of the shutdown, in seconds. */
   readonly timeout?: number
@@ -31,13 +31,13 @@ const PASSING = ['ERR_NODE_NOT_READY', 'ERR_NODE_NOT_RUNNING', 'ERR_NODE_NO_ANSW
 const call = clientOf(MACHINE_COMMANDS)
 const callNode = clientOf(NODE_COMMANDS)
 
-export async function shutdown(options: Options, context: CommandContext): Promise<number> {
+export async function shutdown(options: Options, context: ActionContext): Promise<number> {
   const { timeout: seconds = SHUTDOWN_SECONDS.usual } = options
   const question = 'Stop all guests and daemons of the network?'
   const isAsked = !options.yes && process.stdin.isTTY
   if (isAsked && !(await confirm(question, context, { isRisky: true }))) return EXIT_CONFLICT
   const late = AbortSignal.timeout(seconds * 1_000 + DAEMON_MS_MAX)
-  const via = { paths: pathsOf(options), signal: AbortSignal.any([context.signal, late]) }
+  const via = { ...context, signal: AbortSignal.any([context.signal, late]) }
   const begin = (): Promise<ShutdownReport | undefined> =>
     call('machines.shutdown', { seconds }, via).catch(unlessShutDown)
   const report = await repeat(begin, PASSING, AbortSignal.timeout(DAEMON_MS_MAX), context).catch(
@@ -67,16 +67,15 @@ export async function shutdown(options: Options, context: CommandContext): Promi
   return isClean ? EXIT_OK : EXIT_NOT_READY
 }
 
-export async function resumeAll(options: Options, context: CommandContext): Promise<number> {
-  const via = { paths: pathsOf(options), signal: context.signal }
+export async function resumeAll(options: Options, context: ActionContext): Promise<number> {
   const limit = (ms: number): AbortSignal =>
     AbortSignal.timeout(options.timeout === undefined ? ms : options.timeout * 1_000)
   // A shutdown that is under way ends first.
-  const start = (): Promise<unknown> => call('machines.resume-all', {}, via)
+  const start = (): Promise<unknown> => call('machines.resume-all', {}, context)
   await repeat(start, [...PASSING, SHUT_DOWN], limit(SHUTDOWN_SECONDS.max * 1_000), context)
   const late = limit(RETURN_MS_MAX)
   for (; ; await setTimeout(POLL_INTERVAL_MS, undefined, { signal: context.signal })) {
-    const { members } = await callNode('nodes', {}, via)
+    const { members } = await callNode('nodes', {}, context)
     const unreachable = members
       .filter(isMachine)
       .filter(({ state }) => state === 'away')
@@ -102,7 +101,7 @@ async function repeat<Result>(
   attempt: () => Promise<Result>,
   codes: readonly string[],
   late: AbortSignal,
-  { signal }: CommandContext,
+  { signal }: ActionContext,
 ): Promise<Result> {
   for (; ; await setTimeout(POLL_INTERVAL_MS, undefined, { signal })) {
     try {

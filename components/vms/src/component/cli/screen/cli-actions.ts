@@ -3,16 +3,14 @@ import { type AddressInfo, createServer, type Socket } from 'node:net'
 import {
   type EndCause,
   EndedError,
-  EXIT_OK,
   NotReadyError,
   PortError,
   UsageError,
 } from '@mycelium/component'
 import {
   checkArgument,
+  type CommandAction,
   type CommandContext,
-  type NodeOptions,
-  pathsOf,
   writeNewFile,
 } from '@mycelium/component/cli'
 import { messageOf } from '@mycelium/interface/errors'
@@ -24,7 +22,7 @@ import { takeScreenshot } from './screenshot.ts'
 import { admitViewer, createPassword } from './viewer-login.ts'
 import { serveViewer } from './viewer-session.ts'
 
-export interface ScreenOptions extends NodeOptions {
+interface ScreenOptions {
   readonly port?: number
   readonly screenshot?: string
 }
@@ -41,14 +39,11 @@ const ENDINGS: Partial<Record<EndCause, string>> = {
 }
 
 /** Runs `mycelium vm screen`. */
-export async function showScreen(
-  given: string,
-  { port, screenshot: file, ...options }: ScreenOptions,
-  context: CommandContext,
-): Promise<number> {
+export const showScreen: CommandAction<ScreenOptions> = async (options, context, [given = '']) => {
+  const { port, screenshot: file } = options
   if (port !== undefined && file !== undefined)
     throw new UsageError('--screenshot opens no port: leave out --port')
-  const [name, paths, { signal }] = [checkArgument(given, vmName), pathsOf(options), context]
+  const [name, { paths, signal }] = [checkArgument(given, vmName), context]
   using _ending = addAbortListener(signal, () => {
     const why = signal.reason instanceof EndedError && ENDINGS[signal.reason.endedBy]
     if (why) context.note(`vm screen ends, because ${why}`)
@@ -65,7 +60,6 @@ export async function showScreen(
   if (vm.state === 'stopped') throw new NotReadyError(`${name} is stopped`, { fix })
   await writeNewFile(file, () => takeScreenshot(target))
   context.result('mycelium.vm.screenshot/1', { name, file }, () => [`${file} shows ${name}`])
-  return EXIT_OK
 }
 
 /** Serves viewers until the command is ended, or the node refuses it for good. */

@@ -1,6 +1,5 @@
-import { type Act, addNodeOptions, integer } from '@mycelium/component/cli'
+import { type Act, addNodeOptions, integer, lazyActions } from '@mycelium/component/cli'
 import type { Command } from 'commander'
-import type { ScreenOptions } from './cli-actions.ts'
 
 /** Adds `mycelium vm screen`. */
 export function addScreen(vm: Command, act: Act): void {
@@ -10,9 +9,5 @@ export function addScreen(vm: Command, act: Act): void {
     .argument('<name>', 'VM name')
     .option('--port <port>', 'loopback port (default: a free one)', integer(1, 65_535))
     .option('--screenshot <file>', 'write a PNG instead')
-  addNodeOptions(screen).action(
-    act(async (options: ScreenOptions, context) =>
-      (await import('./cli-actions.ts')).showScreen(screen.args[0] ?? '', options, context),
-    ),
-  )
+  addNodeOptions(screen).action(lazyActions(act, () => import('./cli-actions.ts'))('showScreen'))
 }

@@ -48,17 +48,14 @@ export const addDeploy: AddCommand = (program, act) => {
     .option('--listen <[host:]port>', "a WASI module's address on this node (default: a free port)")
     .optionsGroup(GENERAL_OPTIONS)
     .action(
-      act(async (options: DeployOptions, context) => {
-        const { runDeploy } = await import('./action.ts')
-        return await runDeploy(deploy.args[0], options, context)
-      }),
+      act(async (options: DeployOptions, context) =>
+        (await import('./action.ts')).runDeploy(deploy.args[0], options, context),
+      ),
     )
   internalOf(program)
     .command('read-compose')
-    .exitOverride()
     .action(act(async () => (await import('../../sandbox/text-reader.ts')).serveRead()))
   internalOf(program)
     .command('read-repository')
-    .exitOverride()
     .action(act(async () => (await import('../../sandbox/git-reader.ts')).serveRepository()))
 }

@@ -1,5 +1,5 @@
 import { UsageError } from '@mycelium/component'
-import { type CommandContext, readBounded } from '@mycelium/component/cli'
+import { type CommandAction, readBounded } from '@mycelium/component/cli'
 import { decodeText } from '@mycelium/component/core'
 import { projectNameOf } from '../../../core/model/project-name.ts'
 import { TEXT_BYTES_MAX } from '../../../read/stage.ts'
@@ -12,11 +12,8 @@ import { composeFileOf, type RunOptions } from './service.ts'
 const OURS = /^--(?:plan|survive|guest-memory)(?:=|$)/
 
 /** Runs `mycelium run`, and returns the exit code. */
-export async function runImage(
-  [given = '', ...command]: readonly string[],
-  options: RunOptions,
-  context: CommandContext,
-): Promise<number> {
+export const runImage: CommandAction<RunOptions> = async (options, context, args) => {
+  const [given = '', ...command] = args
   const warn = (line: string): void => context.note(warningLine(line))
   const [first = ''] = command
   const misplaced = first.startsWith('-') && command.find((word) => OURS.test(word))

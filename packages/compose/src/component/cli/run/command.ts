@@ -1,8 +1,13 @@
-import { type AddCommand, mebibytes, repeated, yesOption } from '@mycelium/component/cli'
+import {
+  type AddCommand,
+  lazyActions,
+  mebibytes,
+  repeated,
+  yesOption,
+} from '@mycelium/component/cli'
 import { InvalidArgumentError, Option } from 'commander'
 import { addProjectOptions } from '../deploy/options.ts'
 import { DOCKER_OPTIONS } from './docker-options.ts'
-import type { RunOptions } from './service.ts'
 
 /** Adds `mycelium run`. */
 export const addRun: AddCommand = (program, act) => {
@@ -37,12 +42,7 @@ export const addRun: AddCommand = (program, act) => {
   for (const flags of ['-d, --detach', '--rm']) run.addOption(new Option(flags).hideHelp())
   run.option('--replace', 'replace the project of the same name and keep its volumes')
   run.addOption(yesOption('do not ask at a terminal'))
-  addProjectOptions(run).action(
-    act(async (options: RunOptions, context) => {
-      const { runImage } = await import('./action.ts')
-      return await runImage(run.args, options, context)
-    }),
-  )
+  addProjectOptions(run).action(lazyActions(act, () => import('./action.ts'))('runImage'))
 }
 
 function processors(text: string): number {

@@ -1,18 +1,21 @@
 /** What the subcommands of `mycelium kv` do. It is loaded only when one of them runs. */
 import { access } from 'node:fs/promises'
 import { join } from 'node:path'
-import { examine, EXIT_FAILED, EXIT_OK, UsageError } from '@mycelium/component'
+import { examine, UsageError } from '@mycelium/component'
 import {
-  type CommandContext,
-  type NodeOptions,
-  pathsOf,
+  type CommandAction,
+  type PlainInput,
   readBounded,
   writeNewFile,
 } from '@mycelium/component/cli'
 import { decodeText } from '@mycelium/component/core'
-import type { Command } from 'commander'
 import * as z from 'zod'
-import { runCommand, type CommandOptions, type CommandResult } from '../commands.ts'
+import {
+  runCommand,
+  type CommandOptions,
+  type STATE_COMMANDS,
+  type CommandResult,
+} from '../commands.ts'
 import { WITNESS_CACHE_FILE } from '../../witness-records/constants.ts'
 import {
   BACKUP_BYTES_MAX,
@@ -25,39 +28,19 @@ import {
   VALUE_BYTES_MAX,
 } from './key-text.ts'
 
-interface PutOptions extends NodeOptions {
-  readonly file?: string
-}
+type TxnInput<Given> = PlainInput<(typeof STATE_COMMANDS)['kv.txn'], Given>
 
-interface DeleteOptions extends NodeOptions {
-  readonly prefix?: true
-}
-
-interface WatchOptions extends NodeOptions {
-  readonly from?: number
-}
-
-interface TxnOptions extends NodeOptions {
-  readonly file: string
-}
-
-interface RestoreOptions extends NodeOptions {
+interface RestoreOptions {
   readonly fromDisk?: true
   readonly yes?: true
 }
 
-export async function backUpState(
-  command: Command,
-  options: NodeOptions,
-  context: CommandContext,
-): Promise<number> {
-  const [file = ''] = command.args
+export const backUpState: CommandAction = async (_, context, [file = '']) => {
   // In other commands `-` means a standard stream, so nobody means a file of that name.
   if (file === '-') throw new UsageError('a backup goes into a file: give its name')
   let revision = ''
   await writeNewFile(file, async () => {
-    const init = { paths: pathsOf(options), signal: context.signal }
-    const packed = await runCommand('kv.backup', {}, init)
+    const packed = await runCommand('kv.backup', {}, context)
     ;({ revision } = packed)
     return Buffer.from(packed.backup, 'base64')
   })
@@ -69,21 +52,14 @@ export async function backUpState(
     ),
     'The data in volumes and on the disks of VMs and projects is in neither file.',
   ])
-  return EXIT_OK
 }
 
-export async function compareState(
-  command: Command,
-  options: NodeOptions,
-  context: CommandContext,
-): Promise<number> {
-  const init = { paths: pathsOf(options), signal: context.signal, offline: context.offline }
-  const result = await runCommand('kv.compare', await readBackup(command.args[0]), init)
+export const compareState: CommandAction = async (_, context, [file]) => {
+  const result = await runCommand('kv.compare', await readBackup(file), context)
   context.result('mycelium.kv.compare/1', result, () => [
     ...result.newer.map(describeNewer),
     `seed files read: ${result.fileCount}; replicas with a newer state: ${result.newer.length}`,
   ])
-  return EXIT_OK
 }
 
 async function readBackup(file: string | undefined): Promise<CommandOptions<'kv.restore'>> {
@@ -96,20 +72,14 @@ const OLDER_COPIES =
   'Projects and VMs may boot from older copies of their disks, and volumes may go on from older ' +
   'replicas, without their last writes. An older replica can overwrite a newer one that is up.'
 
-export async function restoreState(
-  command: Command,
-  options: RestoreOptions,
-  context: CommandContext,
-): Promise<number> {
-  const [file] = command.args
+export const restoreState: CommandAction<RestoreOptions> = async (options, context, [file]) => {
   if ((file === undefined) === (options.fromDisk === undefined)) {
     throw new UsageError('give either the file of a backup or --from-disk')
   }
-  const init = { paths: pathsOf(options), signal: context.signal, offline: context.offline }
   if (!options.yes) {
     // The comparison only adds to the refusal. The restore itself reports what made it fail.
-    const { newer } = await access(join(init.paths.dataFolder, WITNESS_CACHE_FILE))
-      .then(async () => await runCommand('kv.compare', await readBackup(file), init))
+    const { newer } = await access(join(context.paths.dataFolder, WITNESS_CACHE_FILE))
+      .then(async () => await runCommand('kv.compare', await readBackup(file), context))
       .catch(() => ({ newer: [] }))
     throw new UsageError(
       'a restore replaces the shared state on all nodes, and discards newer writes. ' +
@@ -118,14 +88,13 @@ export async function restoreState(
         'Use it only if most voters are permanently lost and will stay off; if so, give --yes',
     )
   }
-  const result = await runCommand('kv.restore', await readBackup(file), init)
+  const result = await runCommand('kv.restore', await readBackup(file), context)
   context.result('mycelium.kv.restore/1', result, () => [
     ...importLines(result),
     `restored the shared state as of revision ${result.revision}, as group ${result.group}: ` +
       context.typed('start this node (mycelium up); the others join when they connect'),
     OLDER_COPIES,
   ])
-  return EXIT_OK
 }
 
 function describeNewer(state: CommandResult<'kv.compare'>['newer'][number]): string {
@@ -154,17 +123,12 @@ function importLines({ imported }: CommandResult<'kv.restore'>): string[] {
   ]
 }
 
-export async function putKey(
-  command: Command,
-  options: PutOptions,
-  context: CommandContext,
-): Promise<number> {
-  const [name = '', text] = command.args
-  const { file } = options
+export const putKey: TxnInput<{ key: string; value?: string; file?: string }> = async (given) => {
+  const { value: text, file } = given
   if ((text === undefined) === (file === undefined)) {
     throw new UsageError('give either a value or --file FILE')
   }
-  const key = checkKey(name)
+  const key = checkKey(given.key)
   const bytes =
     file === undefined
       ? Buffer.from(text ?? '')
@@ -173,31 +137,14 @@ export async function putKey(
     throw new UsageError(`the value may have at most ${VALUE_BYTES_MAX} bytes`)
   }
   const value = bytes.toString('base64')
-  return await change({ success: [{ type: 'put', key, value }] }, options, context)
+  return { success: [{ type: 'put', key, value }] }
 }
 
-export async function deleteKeys(
-  command: Command,
-  options: DeleteOptions,
-  context: CommandContext,
-): Promise<number> {
-  const isPrefix = options.prefix === true
-  const text = checkKey(command.args[0] ?? '', { isPrefix })
+export const deleteKeys: TxnInput<{ key: string; prefix?: true }> = (given) => {
+  const isPrefix = given.prefix === true
+  const text = checkKey(given.key, { isPrefix })
   const range = isPrefix ? { prefix: text } : { key: text }
-  return await change({ success: [{ type: 'delete', ...range }] }, options, context)
-}
-
-async function change(
-  input: CommandOptions<'kv.txn'>,
-  options: NodeOptions,
-  context: CommandContext,
-): Promise<number> {
-  const init = { paths: pathsOf(options), signal: context.signal }
-  const result = await runCommand('kv.txn', input, init)
-  context.result('mycelium.kv.txn/1', result, () => [
-    result.succeeded ? `revision ${result.revision}` : 'the comparison failed',
-  ])
-  return result.succeeded ? EXIT_OK : EXIT_FAILED
+  return { success: [{ type: 'delete', ...range }] }
 }
 
 const key = z.string().refine(isKey, KEY_RULE)
@@ -236,12 +183,7 @@ const TXN = z.lazy(() =>
   }),
 )
 
-export async function transact(
-  _command: Command,
-  options: TxnOptions,
-  context: CommandContext,
-): Promise<number> {
-  const { file } = options
+export const readTransaction: TxnInput<{ file: string }> = async ({ file }) => {
   const name = file === '-' ? 'standard input' : file
   const what = { what: 'a transaction', bytesMax: VALUE_BYTES_MAX }
   const bytes = await readBounded({ file, ...what })
@@ -254,7 +196,7 @@ export async function transact(
   }
   const { data, complaint } = examine(TXN, given)
   if (complaint !== undefined) throw new UsageError(`${name}: ${complaint}`)
-  const input = {
+  return {
     compare: data.compare.map((one) =>
       'modRevision' in one
         ? { key: one.key, modRevision: `${one.modRevision}` }
@@ -263,7 +205,6 @@ export async function transact(
     success: data.success.map(mutationOf),
     failure: data.failure.map(mutationOf),
   }
-  return await change(input, options, context)
 }
 
 type TxnAction = z.output<typeof ACTION>
@@ -280,18 +221,12 @@ function encoded(given: { readonly value: string } | { readonly valueBase64: str
 
 type WatchResult = CommandResult<'kv.watch'>
 
-export async function watchKeys(
-  command: Command,
-  options: WatchOptions,
-  context: CommandContext,
-): Promise<number> {
-  const prefix = checkKey(command.args[0] ?? '', { isPrefix: true })
-  const { signal } = context
-  const init = { paths: pathsOf(options), signal }
+export const watchKeys: CommandAction<{ from?: number }> = async (options, context, args) => {
+  const prefix = checkKey(args[0] ?? '', { isPrefix: true })
   let from = options.from === undefined ? undefined : `${options.from}`
-  while (!signal.aborted) {
+  while (!context.signal.aborted) {
     const input = { prefix, ...(from !== undefined && { from }) }
-    const { changes, next }: WatchResult = await runCommand('kv.watch', input, init)
+    const { changes, next }: WatchResult = await runCommand('kv.watch', input, context)
     from = next
     for (const one of changes) {
       const { revision, key, current } = one
@@ -302,5 +237,4 @@ export async function watchKeys(
       ])
     }
   }
-  return EXIT_OK
 }

@@ -1,20 +1,18 @@
-import { EXIT_OK, type Paths } from '@mycelium/component'
 import {
+  type ActionContext,
   type AddCommand,
   addNodeOptions,
   asRaw,
-  type CommandContext,
+  commandAction,
+  type CommandAction,
   inOneLine,
   integer,
-  type NodeOptions,
-  pathsOf,
 } from '@mycelium/component/cli'
-import type { AbortOptions } from '@mycelium/interface'
 import { runCommand, type CommandOptions, type CommandResult } from '../commands.ts'
 import { NoSuchKeyError } from '../errors.ts'
 import { checkKey, textOf } from './key-text.ts'
 
-interface GetOptions extends NodeOptions {
+interface GetOptions {
   readonly prefix?: true
   readonly revision?: number
   readonly stale?: true
@@ -33,16 +31,10 @@ export const addGet: AddCommand = (kv, act) => {
     .option('--stale', "read this node's local state, which may be out of date")
     .option('--limit <count>', 'maximum number of keys', integer(1, 10_000), 1_000)
     .option('--after <key>', 'with --prefix: start after this key')
-  addNodeOptions(get).action(
-    act((options: GetOptions, context) => showKeys(get.args[0] ?? '', options, context)),
-  )
+  addNodeOptions(get).action(commandAction(act, showKeys))
 }
 
-async function showKeys(
-  name: string,
-  options: GetOptions,
-  context: CommandContext,
-): Promise<number> {
+const showKeys: CommandAction<GetOptions> = async (options, context, [name = '']) => {
   const isPrefix = options.prefix === true
   const key = checkKey(name, { isPrefix })
   const { limit, revision, after, stale: isStale = false } = options
@@ -54,8 +46,7 @@ async function showKeys(
     ...(revision !== undefined && { revision: `${revision}` }),
     ...(after !== undefined && { after: checkKey(after) }),
   }
-  const init = { paths: pathsOf(options), signal: context.signal }
-  const found = await readPages(input, init)
+  const found = await readPages(input, context)
   const [item] = found.items
   const last = found.items.at(-1)
   if (!isPrefix && item === undefined) throw new NoSuchKeyError(inOneLine(key))
@@ -67,16 +58,12 @@ async function showKeys(
         ]
       : asRaw(found.items.map((one) => textOf(one.value))),
   )
-  return EXIT_OK
 }
 
 type GetInput = CommandOptions<'kv.get'> & { readonly limit: number }
 
 /** Reads as many pages as needed, all at one revision. A page holds at most 1 MiB. */
-async function readPages(
-  input: GetInput,
-  init: { readonly paths: Paths } & AbortOptions,
-): Promise<CommandResult<'kv.get'>> {
+async function readPages(input: GetInput, init: ActionContext): Promise<CommandResult<'kv.get'>> {
   const first = await runCommand('kv.get', input, init)
   const { revision } = first
   const items = [...first.items]

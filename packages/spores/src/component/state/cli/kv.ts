@@ -1,16 +1,26 @@
 import {
-  type Action,
   type AddCommand,
   addNodeOptions,
   addPlaceOptions,
   integer,
+  lazyActions,
+  plainCommands,
   printVerbatim,
   yesOption,
 } from '@mycelium/component/cli'
-import { type Command, Option } from 'commander'
+import { Option } from 'commander'
+import { type CommandResult, STATE_COMMANDS } from '../commands.ts'
 import { checkArguments } from './key-text.ts'
-import type * as Actions from './kv-actions.ts'
 import { addGet } from './kv-get.ts'
+
+const load = () => import('./kv-actions.ts')
+
+/** The output of the commands that send a transaction. */
+const CHANGE = {
+  sentence: ({ succeeded, revision }: CommandResult<'kv.txn'>) =>
+    succeeded ? `revision ${revision}` : 'the comparison failed',
+  isFailure: ({ succeeded }: CommandResult<'kv.txn'>) => !succeeded,
+}
 
 /** Adds `mycelium kv get|put|del|watch|txn|backup|restore|compare`. */
 export const addKv: AddCommand = (program, act) => {
@@ -21,19 +31,26 @@ export const addKv: AddCommand = (program, act) => {
     checkArguments(command)
   })
   addGet(kv, act)
-  const put = kv
-    .command('put')
-    .description("Set a key's value")
-    .argument('<key>', 'key to set')
-    .argument('[value]', 'new value, unless --file is given')
-    .option('--file <file>', 'read the value from this file; - for standard input')
-  addNodeOptions(put).action(act(lazy('putKey', put)))
-  const del = kv
-    .command('del')
-    .description('Delete a key, or all keys with a prefix')
-    .argument('<key>', 'key, or key prefix with --prefix')
-    .option('--prefix', 'delete all keys with this prefix')
-  addNodeOptions(del).action(act(lazy('deleteKeys', del)))
+  const add = plainCommands(kv, act, STATE_COMMANDS)
+  add('kv.txn', {
+    ...CHANGE,
+    word: 'put',
+    description: "Set a key's value",
+    arguments: {
+      key: ['<key>', 'key to set'],
+      value: ['[value]', 'new value, unless --file is given'],
+    },
+    options: [['--file <file>', 'read the value from this file; - for standard input']],
+    loadInput: async () => (await load()).putKey,
+  })
+  add('kv.txn', {
+    ...CHANGE,
+    word: 'del',
+    description: 'Delete a key, or all keys with a prefix',
+    arguments: { key: ['<key>', 'key, or key prefix with --prefix'] },
+    options: [['--prefix', 'delete all keys with this prefix']],
+    loadInput: async () => (await load()).deleteKeys,
+  })
   const watch = kv
     .command('watch')
     .description('Print changes to keys with a prefix until Ctrl-C')
@@ -43,25 +60,24 @@ export const addKv: AddCommand = (program, act) => {
       'also print past changes, starting from this revision',
       integer(1, Number.MAX_SAFE_INTEGER),
     )
-  addNodeOptions(watch).action(act(lazy('watchKeys', watch)))
-  addNodeOptions(
-    kv
-      .command('txn')
-      .description('Compare and change several keys atomically')
-      .requiredOption(
-        '--file <file>',
-        'read the transaction from this JSON file; - for standard input',
-      ),
-  ).action(act(lazy('transact', kv)))
+  addNodeOptions(watch).action(lazyActions(act, load)('watchKeys'))
+  const help = 'read the transaction from this JSON file; - for standard input'
+  add('kv.txn', {
+    ...CHANGE,
+    description: 'Compare and change several keys atomically',
+    options: [new Option('--file <file>', help).makeOptionMandatory()],
+    loadInput: async () => (await load()).readTransaction,
+  })
   addBackup(kv, act)
 }
 
 const addBackup: AddCommand = (kv, act) => {
+  const run = lazyActions(act, load)
   const backup = kv
     .command('backup')
     .description('Write the whole shared state to a file')
     .argument('<file>', 'file to write; must not exist')
-  addNodeOptions(backup).action(act(lazy('backUpState', backup)))
+  addNodeOptions(backup).action(run('backUpState'))
   const restore = kv
     .command('restore')
     .description('Restore the shared state on this node after permanent quorum loss')
@@ -72,22 +88,10 @@ const addBackup: AddCommand = (kv, act) => {
     .addOption(
       yesOption('confirm that the other voters are lost, and discard writes that only they had'),
     )
-  addPlaceOptions(restore).action(act(lazy('restoreState', restore)))
-  addCompare(kv, act)
-}
-
-const addCompare: AddCommand = (kv, act) => {
+  addPlaceOptions(restore).action(run('restoreState'))
   const compare = kv
     .command('compare')
     .description('Show which replicas had a newer state than a restore would keep')
     .argument('[file]', `file written by "kv backup"; by default, this node's own replica`)
-  addPlaceOptions(compare).action(act(lazy('compareState', compare)))
-}
-
-/** Returns an action that is imported only when its command runs. */
-function lazy(name: keyof typeof Actions, command: Command): Action<never> {
-  return async (options, context) => {
-    const actions = await import('./kv-actions.ts')
-    return await actions[name](command, options, context)
-  }
+  addPlaceOptions(compare).action(run('compareState'))
 }

@@ -1,9 +1,8 @@
-import { clientOf, EXIT_OK, NODE_COMMANDS } from '@mycelium/component'
+import { clientOf, NODE_COMMANDS } from '@mycelium/component'
 import {
   type AddCommand,
   addNodeOptions,
-  type NodeOptions,
-  pathsOf,
+  commandAction,
   plainCommands,
 } from '@mycelium/component/cli'
 import { namesOfNodes, resolveNodeName } from '@mycelium/component/core'
@@ -21,11 +20,8 @@ export const addMembers: AddCommand = (program, act) => {
   const members = program
     .command('members')
     .description('Manage the voters and learners of the shared state')
-  plainCommands(
-    members,
-    act,
-    STATE_COMMANDS,
-  )('members.list', {
+  const add = plainCommands(members, act, STATE_COMMANDS)
+  add('members.list', {
     isDefault: true,
     description: 'List the voters and learners of the shared state',
     schema: 'mycelium.members/1',
@@ -46,12 +42,11 @@ export const addMembers: AddCommand = (program, act) => {
       .description(description)
       .argument('<node>', 'node name or ID, as shown by mycelium nodes')
     addNodeOptions(command).action(
-      act(async (options: NodeOptions, context) => {
-        const init = { paths: pathsOf(options), signal: context.signal }
-        const { members: known } = await clientOf(NODE_COMMANDS)('nodes', {}, init)
-        const node = resolveNodeName(command.args[0] ?? '', namesOfNodes(known))
+      commandAction(act, async (_, context, [given = '']) => {
+        const { members: known } = await clientOf(NODE_COMMANDS)('nodes', {}, context)
+        const node = resolveNodeName(given, namesOfNodes(known))
         const input = { change: change as keyof typeof CHANGES, node }
-        await runCommand('members.change', input, init)
+        await runCommand('members.change', input, context)
         // An unknown id is accepted, because this node may not have met that node yet.
         const wasKnown = known.some((member) => member.node === node)
         context.result('mycelium.members.change/1', { ...input, wasKnown }, () => [
@@ -59,16 +54,12 @@ export const addMembers: AddCommand = (program, act) => {
             ? 'recorded; mycelium members shows when it is applied'
             : `recorded, but no member ${node} is known here: check the id`,
         ])
-        return EXIT_OK
       }),
     )
   }
   const lease = program.command('lease').description('Inspect fencing leases')
-  plainCommands(
-    lease,
-    act,
-    STATE_COMMANDS,
-  )('lease.list', {
+  const addToLease = plainCommands(lease, act, STATE_COMMANDS)
+  addToLease('lease.list', {
     description: 'List the fencing leases',
     table: {
       head: ['NAME', 'EPOCH', 'HOLDER', 'TTL', 'VERSION'],
