@@ -297,6 +297,18 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
       append("export { OwnGateway } from '@mycelium/lan'"),
       'no-reexport-of-lan',
     ],
+    [
+      'special slot',
+      'packages/tasks/src/component/broken-slot.ts',
+      append('export const running = { handlers: {}, tracer: {} }'),
+      'no-special-slot',
+    ],
+    [
+      'member of another component',
+      'packages/tasks/src/component/broken-member.ts',
+      append('export const read = ({ loader }: { loader: object }): object => loader'),
+      'no-member-without-key',
+    ],
     ['former name', shell('door'), append('export interface DoorInit {}'), 'no-former-names'],
     [
       'misplaced findings',

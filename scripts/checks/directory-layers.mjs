@@ -14,6 +14,7 @@ export const directoryLayers = {
     ['yaml'],
     ['cli/'],
     ['contract/'],
+    ['keys/'],
     ['peers/', 'toolkit/'],
     ['host/', 'secrets/'],
     ['admin/'],

@@ -1,7 +1,10 @@
 /** The lint rules that oxlint lacks, as its plugin. .oxlintrc.json says where each applies. */
+import { existsSync, readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 
 /** The part of ESLint's rule context, which oxlint implements, that these rules use. */
 interface Context {
+  readonly filename: string
   readonly sourceCode: { readonly lines: readonly string[]; getText(node?: object): string }
   report(problem: { readonly message: string; readonly node?: object; readonly loc?: object }): void
 }
@@ -100,6 +103,42 @@ const noProgramString: Rule = {
   }),
 }
 
+/** The deprecated members of `RunningComponent`, and those of `Component`. */
+const FORMER_SLOT =
+  '/^(management|naming|sites|discovery|judge|supplier|promotions|maintenance|tracer)$/'
+const FORMER_DECLARATION = '/^(isJudge|isSupplier|loadStandalone)$/'
+/** The deprecated members of `NodeContext`, with the key that brings each. */
+const KEY_OF_MEMBER: Readonly<Record<string, string>> = {
+  configuration: 'CONFIGURATION_SERVICE',
+  releases: 'RELEASES_SERVICE',
+  loader: 'LOADER_SERVICE',
+  keepFormerKey: 'FORMER_KEY_SERVICE',
+  serveCommands: 'REMOTE_COMMANDS_SERVICE',
+  callAs: 'REMOTE_COMMANDS_SERVICE',
+  declaredSecrets: 'DECLARED_SECRETS_SERVICE',
+}
+
+/** Returns the text of the nearest `component.ts` in or above a directory. */
+function declarationAbove(folder: string): string {
+  const path = join(folder, 'component.ts')
+  if (existsSync(path)) return readFileSync(path, 'utf8')
+  return folder.endsWith('/src') ? '' : declarationAbove(dirname(folder))
+}
+
+/** The compiler accepts these reads, but a built-in component without the key finds nothing. */
+const noMemberWithoutKey: Rule = {
+  create: (context) =>
+    Object.fromEntries(
+      Object.entries(KEY_OF_MEMBER).map(([name, key]) => [
+        `MemberExpression > Identifier.property[name=${name}], ObjectPattern > [key.name=${name}]`,
+        (node: object) => {
+          if (declarationAbove(dirname(context.filename)).includes(key)) return
+          context.report({ message: `Only a component that needs ${key} has this.`, node })
+        },
+      ]),
+    ),
+}
+
 const rules: Readonly<Record<string, Rule>> = {
   // The formatter wraps code, but leaves long comments and strings as they are.
   'max-len': forbidLines(
@@ -146,6 +185,15 @@ const rules: Readonly<Record<string, Rule>> = {
     ].join(', '),
     'Declare its kind in findings.ts, and report it through the hook `findings`.',
   ),
+  'no-special-slot': forbid(
+    [
+      `ObjectExpression:has(> [key.name="handlers"]) > [key.name=${FORMER_SLOT}]`,
+      `Property[key.name=${FORMER_DECLARATION}]`,
+      'CallExpression[callee.name="defineComponent"] > * > [key.name="headline"]',
+    ].join(', '),
+    'Implement a hook: see "Hooks and services of the node" in docs/reference/components.md.',
+  ),
+  'no-member-without-key': noMemberWithoutKey,
   'findings-in-their-file': forbid(
     'CallExpression[callee.name="defineFindings"]',
     'Declare it in a file named findings.ts, from which its reference page is generated.',

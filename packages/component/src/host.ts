@@ -5,7 +5,7 @@
  */
 export { checkNames, COMPONENT_NAME } from './host/check-names.ts'
 export { checkedCommand, type NodeCommand, type OwnedCommand } from './host/checked-command.ts'
-export { ComponentHost, LINGER_MS } from './host/component-host.ts'
+export { ComponentHost } from './host/component-host.ts'
 export type { ComponentSlot } from './host/component-slot.ts'
 export {
   DirectoryGuard,
@@ -14,7 +14,9 @@ export {
 } from './host/directory-guard.ts'
 export { EventFeed } from './host/event-feed.ts'
 export { type Dispatcher, execute, type ExecuteOptions, screen } from './host/execute.ts'
+export { hookOf, type NodeServices, servicesFor } from './host/keyed.ts'
 export { METRICS_TYPE, renderMetrics } from './host/metrics.ts'
+export { LINGER_MS } from './host/reconciler.ts'
 export { secretsComponent } from './secrets/component.ts'
 export { RefusalAudit, type RefusalAuditDeps } from './host/refusal-audit.ts'
 export { exitCodeOf, explainWith, messageWithRemedy } from './host/failures.ts'

@@ -1,4 +1,9 @@
-import { type Component, defineComponent, STATE_SERVICE } from '@mycelium/component'
+import {
+  type Component,
+  defineComponent,
+  REMOTE_COMMANDS_SERVICE,
+  STATE_SERVICE,
+} from '@mycelium/component'
 import { ACCOUNTS_KEY, CA_KEY } from '../constants.ts'
 import { addAccess } from './cli.ts'
 import { ACCESS_COMMANDS } from './commands.ts'
@@ -8,7 +13,7 @@ import { ACCESS_SHAPE } from './settings.ts'
 /** The component that keeps people, keys and namespaces, and serves commands over HTTPS. */
 export const accessComponent: Component = defineComponent({
   name: ACCESS_SERVICE,
-  needs: [STATE_SERVICE],
+  needs: [STATE_SERVICE, REMOTE_COMMANDS_SERVICE],
   records: ACCOUNTS_KEY,
   settings: { shape: ACCESS_SHAPE, sharing: 'network' },
   commands: ACCESS_COMMANDS,

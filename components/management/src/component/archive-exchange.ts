@@ -8,6 +8,7 @@ import {
   NotReadyError,
   type Offer,
   type SharedState,
+  type WithProgram,
 } from '@mycelium/component'
 import { PeerChannel } from '@mycelium/component/peers'
 import {
@@ -21,7 +22,7 @@ import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
 import { signalOnly } from '@mycelium/interface/arguments'
 import { Serial } from '@mycelium/interface/serial'
 
-export type ArchiveExchangeDeps = NodeContext & Links & Pick<SharedState, 'directory'>
+export type ArchiveExchangeDeps = NodeContext & Links & WithProgram & Pick<SharedState, 'directory'>
 
 export interface ArchiveExchangeInit {
   /** The kind of archives that it takes. */
@@ -101,7 +102,7 @@ export class ArchiveExchange {
     const { kind } = this.#init
     if (head.manifest.kind !== kind)
       throw new NotReadyError(`it is a ${head.manifest.kind}, not a ${kind}`)
-    checkSignatures(head, (await this.#deps.releases?.trusted()) ?? { keys: [], needed: 1 })
+    checkSignatures(head, await this.#deps.program.trusted())
     await accept(head)
     await this.#changes.run(() => unpack(archive, this.folderOf(head.id)))
     this.#ids = [...new Set([...this.#ids, head.id])]

@@ -2,7 +2,13 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Component, NodeContext, SharedState } from '@mycelium/component'
+import {
+  type Component,
+  type NodeContext,
+  type SharedState,
+  type Supplier,
+  SUPPLIER_HOOK,
+} from '@mycelium/component'
 import { createTestNetwork, type TestNode, type TestNodeType } from '@mycelium/component/testing'
 import { createVirtualClock } from '@mycelium/simulator'
 import { VirtualTime } from '@mycelium/test-support/virtual-time'
@@ -81,12 +87,13 @@ function withSupplier(
   component: Component,
   machineIn: (context: NodeContext) => Machine,
 ): Component {
-  if (!component.isSupplier && component.name !== 'machines') return component
+  const isSupplier = component.startsFor?.includes(SUPPLIER_HOOK)
+  if (!isSupplier && component.name !== 'machines') return component
   return {
     ...component,
     load: async () => async (context, config) => {
       const running = await (await component.load!())(context, config)
-      if (component.isSupplier) machineIn(context).supplier = running.supplier
+      if (isSupplier) machineIn(context).supplier = running.hooks?.[0]?.service as Supplier
       else machineIn(context).stateContext = context as NodeContext & SharedState
       return running
     },

@@ -5,6 +5,7 @@ import {
   type NodeContext,
   type ShutdownProgress,
   type ShutdownStep,
+  type WithHalt,
 } from '@mycelium/component'
 import { createTestNetwork, type TestNode, type TestNodeType } from '@mycelium/component/testing'
 import { createVirtualClock } from '@mycelium/simulator'
@@ -35,7 +36,7 @@ async function openNetwork(nodes: readonly TestNodeType[] = ['full', 'full', 'li
       },
     }),
   })
-  const extendContext = ({ membership: { node } }: NodeContext): Partial<NodeContext> =>
+  const extendContext = ({ membership: { node } }: NodeContext): Partial<NodeContext> & WithHalt =>
     inTry.has(node) ? {} : { halt: (order) => void halted.set(node, order) }
   const components = [guests, ...managementComponents.filter(({ name }) => name === 'machines')]
   const network = await createTestNetwork({ clock }, { components, nodes, extendContext })

@@ -1,10 +1,14 @@
 import type { AccessContext } from '@mycelium/access/component'
-import type { NodeContext, StateService } from '@mycelium/component'
+import type { NodeContext, StateService, WithRemoteCommands } from '@mycelium/component'
 import type { NetworkAddressContext } from '@mycelium/lan'
 import type { HostKey } from './keys.ts'
 import type { SshStore } from './store.ts'
 
-export type SshDeps = NodeContext & StateService & AccessContext & NetworkAddressContext
+export type SshDeps = NodeContext &
+  StateService &
+  AccessContext &
+  NetworkAddressContext &
+  WithRemoteCommands
 
 /** The dependencies that all parts of the component share. */
 export interface Context extends SshDeps {

@@ -71,11 +71,10 @@ export class Reconciler {
   }
 
   async #open(ca: string): Promise<Serving> {
-    const { access, networkAddress, ports, hostKey, callAs } = this.#context
-    if (callAs === undefined) throw new NotReadyError('it runs no remote commands')
+    const { access, networkAddress, ports, hostKey } = this.#context
     const { SshServer } = await import('./server/server.ts')
     const ends = new AsyncDisposableStack()
-    const deps = { ...this.#context, callAs, keys: access.sshKeys, hostKey: hostKey() }
+    const deps = { ...this.#context, keys: access.sshKeys, hostKey: hostKey() }
     const server = ends.use(new SshServer(deps))
     const accept = (socket: Socket): void => server.accept(socket)
     ends.use(networkAddress.serve({ ports: [ports.shared], accept }))

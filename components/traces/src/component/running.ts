@@ -1,5 +1,11 @@
 import { hostname } from 'node:os'
-import { codeOf, type NodeContext, type RunningComponent } from '@mycelium/component'
+import {
+  codeOf,
+  implement,
+  type NodeContext,
+  type RunningComponent,
+  TRACER_HOOK,
+} from '@mycelium/component'
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http'
 import { resourceFromAttributes } from '@opentelemetry/resources'
 import { BatchSpanProcessor, type SpanExporter, TracerProvider } from '@opentelemetry/sdk-trace'
@@ -41,7 +47,7 @@ export function createTraces(
   )
   return {
     handlers: {},
-    tracer: new CommandSpans(tracerWith()),
+    hooks: [implement(TRACER_HOOK, new CommandSpans(tracerWith()))],
     isBusy: () => true,
     findings: ({ isPoll }) =>
       isPoll || failure === undefined

@@ -1,5 +1,10 @@
 /** Declares the VM components. Their implementations are loaded lazily. */
-import { type Component, defineComponent } from '@mycelium/component'
+import {
+  type Component,
+  defineComponent,
+  PROGRAM_SERVICE,
+  STALLS_SERVICE,
+} from '@mycelium/component'
 import { CONNECT_COMMANDS, edge, lan, lanDevices, networkAddress } from '@mycelium/lan'
 import { VMS_PREFIX } from '@mycelium/lan/core'
 import { NODE_LINKS_SERVICE } from '@mycelium/rhizomorph/component'
@@ -33,6 +38,7 @@ const leases = defineComponent({
 /** Advertises whether this machine can run guests. */
 const hosting = defineComponent({
   name: HOSTING_SERVICE,
+  needs: [PROGRAM_SERVICE],
   isWantedAtStart: ({ vms }) => vms,
   settings: VMS_SETTINGS,
   loadPeers: async () => [(await import('./load/peer-rpc.ts')).LOADS],
@@ -51,7 +57,15 @@ const images = defineComponent({
 /** Manages VMs. It runs on every node of a network that has a VM. */
 const vms = defineComponent({
   name: VMS_SERVICE,
-  needs: [NODE_LINKS_SERVICE, PRIMARY_SERVICE, HOSTING_SERVICE, IMAGES_SERVICE, VOLUMES_SERVICE],
+  needs: [
+    NODE_LINKS_SERVICE,
+    PRIMARY_SERVICE,
+    HOSTING_SERVICE,
+    IMAGES_SERVICE,
+    VOLUMES_SERVICE,
+    PROGRAM_SERVICE,
+    STALLS_SERVICE,
+  ],
   records: VMS_PREFIX,
   isWantedAtStart: async ({ gateway }, paths) => gateway !== '' || (await hasTraces(paths)),
   settings: VMS_SETTINGS,

@@ -234,7 +234,7 @@ export class VmManager implements AsyncDisposable {
         self: deps.membership.node,
         channels: new MergedChannels([this.#near, deps.channels]),
         reachesLan: (namespace) => this.definitions.reachesLan(namespace),
-        offerDetails: () => readerDetails(deps.releases),
+        offerDetails: () => readerDetails(deps.program),
         silentSince: (node) => this.#supervisor?.keepAlive.silentSince(node),
       },
       this.#init,

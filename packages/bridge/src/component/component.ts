@@ -7,6 +7,7 @@ import {
   EXIT_NOT_READY,
   EXIT_USAGE,
   LINKS_SERVICE,
+  REMOTE_COMMANDS_SERVICE,
   STATE_SERVICE,
 } from '@mycelium/component'
 import { NETWORK_ADDRESS_SERVICE } from '@mycelium/lan'
@@ -20,7 +21,14 @@ import { HISTORY } from './words.ts'
 /** The component that shares chosen services with independent networks. */
 export const bridgesComponent: Component = defineComponent({
   name: 'bridges',
-  needs: [LINKS_SERVICE, STATE_SERVICE, VMS_SERVICE, NETWORK_ADDRESS_SERVICE, ACCESS_SERVICE],
+  needs: [
+    LINKS_SERVICE,
+    STATE_SERVICE,
+    VMS_SERVICE,
+    NETWORK_ADDRESS_SERVICE,
+    ACCESS_SERVICE,
+    REMOTE_COMMANDS_SERVICE,
+  ],
   records: BRIDGES_KEY,
   isWantedAtStart: (_, paths) => existsSync(recoveryPathOf(paths)),
   commands: BRIDGE_COMMANDS,

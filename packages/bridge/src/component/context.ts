@@ -1,5 +1,5 @@
 import type { AccessContext } from '@mycelium/access/component'
-import type { Links, NodeContext, StateService } from '@mycelium/component'
+import type { Links, NodeContext, StateService, WithRemoteCommands } from '@mycelium/component'
 import type { NetworkAddressContext } from '@mycelium/lan'
 import type { GatewayOfNode, VmsOfNode } from '@mycelium/vms'
 import type { Stores } from './backups/peer-rpc.ts'
@@ -9,6 +9,7 @@ import type { BridgeStore } from './store.ts'
 export type BridgesDeps = NodeContext &
   Links &
   StateService &
+  WithRemoteCommands &
   GatewayOfNode &
   VmsOfNode &
   NetworkAddressContext &

@@ -12,7 +12,7 @@ import type { NamespacedRecords } from '../records/namespaced.ts'
 import type { SharedSecret } from '../records/secret.ts'
 import type { RemedyOf } from '../remedy.ts'
 import type { RunningComponent } from './running-component.ts'
-import type { ServiceKey, ServicesOf } from './service-key.ts'
+import type { Implementation, ServiceKey, ServicesOf } from './service-key.ts'
 import type { ConfigOf, Configured, Settings, SettingsShape } from './settings.ts'
 
 /**
@@ -39,6 +39,7 @@ export interface Component<
   readonly cli?: AddCommand
   /**
    * The components that it depends on. They precede it in the node's list and run while it does.
+   * It may also name services of the node itself.
    */
   readonly needs?: readonly string[]
   /**
@@ -57,15 +58,12 @@ export interface Component<
    */
   readonly acceptsStale?: boolean
   /**
-   * Whether it provides `trust` in the context of all components.
-   * @default false
+   * The hooks for which the node starts it. No other component counts for them. Only a built-in
+   * component may declare this.
    */
-  readonly isJudge?: boolean
-  /**
-   * Whether the node asks it for commands that no component declares, while it has `records`.
-   * @default false
-   */
-  readonly isSupplier?: boolean
+  readonly startsFor?: readonly ServiceKey[]
+  /** What it gives the node without running, each made with `implement`. */
+  readonly hooks?: readonly Implementation[]
   /**
    * Returns whether its settings, or files of an earlier daemon, require it when the node starts.
    */
@@ -93,19 +91,9 @@ export interface Component<
   loadPeers?(): Promise<readonly PeerDeclaration[]>
   /** Imports the code that it runs without a daemon. */
   loadOffline?(): Promise<OfflinePart<Specs>>
-  /** Returns what `up` runs in place of a node, on a non-member that is set up for it. */
-  loadStandalone?(paths: Paths): Promise<Standalone | undefined>
   /** Its metrics while it is stopped, so that a collector always sees the same names. */
   readonly idleMetrics?: readonly Metric[]
   readonly status?: StatusPart
-  /**
-   * Returns rows with which `mycelium status` begins for people. It runs once in the command's
-   * process, so it may ask for what would cost too much in each poll of the status. Only built-in
-   * components are asked.
-   */
-  headline?(
-    init: { readonly paths: Paths } & AbortOptions,
-  ): Promise<ReturnType<StatusPart['lines']>>
   readonly words?: Words
   /** What `up` offers to switch on in a new network. */
   readonly offer?: SetupOffer
@@ -183,8 +171,8 @@ export interface OfflinePart<Specs extends CommandSpecs = CommandSpecs> {
   /** Returns the handlers of the commands whose `where` is not `daemon`. */
   handlers?(context: OfflineContext): Handlers<Specs, 'offline'>
   /**
-   * Runs before any command, for the `isJudge` component, so that the network's decisions also
-   * apply without a daemon.
+   * Runs before any command, for the component that starts for `JUDGE_HOOK`, so that the network's
+   * decisions also apply without a daemon.
    */
   open?(context: OfflineContext): Promise<void>
   /** Like `irreplaceable` of a {@link RunningComponent}, but based only on its files. */

@@ -10,7 +10,6 @@ import type {
   NodeId,
   Random,
 } from '@mycelium/interface'
-import type { ComponentLoader } from '../services/component-loader.ts'
 import type { StatusWarning } from '../core/findings.ts'
 import type { History } from '../core/history.ts'
 import type { NodeNames } from '../core/node-names.ts'
@@ -18,20 +17,15 @@ import type { NodeLabels } from '../core/placement-rules.ts'
 import type { Placer } from '../core/placer.ts'
 import type { PortUse } from '../core/ports.ts'
 import type { Sites } from '../core/sites.ts'
-import type { Stall } from '../core/stall.ts'
 import type { ServiceReport } from '../core/survey.ts'
 import type { DrainHooks, DrainState } from '../services/departure.ts'
 import type { NamespacedRecords } from '../records/namespaced.ts'
-import type { SharedSecret } from '../records/secret.ts'
 import type { Directories } from '../services/directories.ts'
 import type { HeavyWork } from '../core/heavy-work.ts'
 import type { RenewalHook } from '../services/renewal.ts'
-import type { Configuration } from '../services/configuration.ts'
 import type { MemberStatus, NodeStatus } from '../commands/node-commands.ts'
 import type { Paths } from '../machine/paths.ts'
-import type { Releases } from '../services/releases.ts'
-import type { CallAs, ServeCommands } from '../commands/remote-caller.ts'
-import type { HaltOrder, ShutdownHook, ShutdownPhase } from '../services/shutdown.ts'
+import type { ShutdownHook, ShutdownPhase } from '../services/shutdown.ts'
 import type { Trust } from '../services/trust.ts'
 
 /** What a component may use while no daemon runs. */
@@ -84,10 +78,6 @@ export interface NodeContext extends OfflineContext {
   readonly lastNameOf?: (node: string, options: AbortOptions) => Promise<string | undefined>
   /** Returns whether a member, including this one, reports a fault of its data disk. */
   readonly hasDiskFault?: (node: NodeId) => boolean
-  /** Records a stall of one of the component's processes, such as `the host of web`. */
-  readonly recordStall?: (process: string, stall: Stall) => void
-  /** Calls the listener after each stall of any process of this node. */
-  readonly followStalls?: (listener: (stall: Stall) => void) => Disposable
   /** The queue in which all components of this machine wait with boots, copies and scrubs. */
   readonly heavyWork?: HeavyWork
   /** Returns the warnings of `status`, which include the faults of all connected members. */
@@ -100,33 +90,12 @@ export interface NodeContext extends OfflineContext {
   readonly directories?: Directories
   /** The work of this node, across all components. */
   readonly workload?: Workload
-  /** The daemon's configuration, for the component that manages the network's settings. */
-  readonly configuration?: Configuration
-  /** The daemon's programs and the keys that it trusts, for the component that upgrades it. */
-  readonly releases?: Releases
-  /** Stops the daemon but not its process. It is absent while the node tries a change. */
-  readonly halt?: ((order: HaltOrder) => void) | undefined
   /** Runs a command of this node as if it came over the socket, with validation and auditing. */
   readonly call: (name: string, input: object, options: AbortOptions) => Promise<unknown>
-  /** Serves commands on another listener, for the component that authenticates callers. */
-  readonly serveCommands?: ServeCommands
-  /** Runs a command with the rights of a caller from the network. */
-  readonly callAs?: CallAs
-  /** Adds components to the daemon, for the component that declares `isSupplier`. */
-  readonly loader?: ComponentLoader
   /** Audits a refusal. Those of one caller are summed, so that it cannot flood the log. */
   readonly auditRefusal?: (caller: string, entry: AuditEntry) => void
-  /**
-   * Loads the secrets that the components of this node declare.
-   * @param hasRecords - says whether any key has a prefix, to leave out what is not in use
-   */
-  readonly declaredSecrets?: (
-    hasRecords?: (prefix: string) => boolean,
-  ) => Promise<readonly SharedSecret[]>
   /** Returns the records with namespaces that the components declare, in their order. */
   readonly declaredNamespaced?: () => Promise<readonly NamespacedRecords[]>
-  /** Prepares the audit log for a new node key, for the component that replaces that key. */
-  readonly keepFormerKey?: () => Promise<void>
   /** Which nodes may get work and data, and what the network has decided. */
   readonly trust: Trust
   /** The multiaddrs that the node is configured to listen on. */
@@ -156,7 +125,7 @@ export interface MeshControl extends Pick<Fabric, 'limitLinks' | 'isReachable'> 
 
 /** Whether a node takes work, and what work it has. Its hooks call those of all components. */
 export interface Workload extends DrainHooks, RenewalHook {
-  /** Returns false on a drained or demoted node. A component then offers nothing new. */
+  /** Returns false on a drained, demoted or revoked node. A component then offers nothing new. */
   takesWork(): boolean
   /** Returns why a member, including this one, is out of service, if it is. */
   drainOf?(node: NodeId): DrainState | undefined

@@ -1,21 +1,15 @@
 import type { AbortOptions, NodeId } from '@mycelium/interface'
-import type { MirrorInit } from '@mycelium/interface/mirror'
 import type { CommandSpecs, Handlers } from '../commands/command-spec.ts'
-import type { CommandTracer } from '../services/command-tracer.ts'
-import type { Supplier } from '../services/component-loader.ts'
 import type { Finding, Wording } from '../core/findings.ts'
 import type { KnownSecret } from '../core/known-secrets.ts'
 import type { Metric } from '../core/metric.ts'
-import type { NodeNames } from '../core/node-names.ts'
-import type { NodeLabels } from '../core/placement-rules.ts'
 import type { Placer } from '../core/placer.ts'
-import type { Sites } from '../core/sites.ts'
 import type { ServiceReport } from '../core/survey.ts'
-import type { DrainHooks, Maintenance } from '../services/departure.ts'
-import type { NodeDescription, Offer } from './node-context.ts'
+import type { DrainHooks } from '../services/departure.ts'
+import type { Offer } from './node-context.ts'
 import type { RenewalHook } from '../services/renewal.ts'
 import type { ShutdownHook } from '../services/shutdown.ts'
-import type { Judge } from '../services/trust.ts'
+import type { Implementation } from './service-key.ts'
 
 /** A readiness check, which must pass for the node to serve. */
 export interface Check {
@@ -51,6 +45,8 @@ export interface RunningComponent<Specs extends CommandSpecs = CommandSpecs>
   readonly handlers: Handlers<Specs>
   /** What it adds to the context of the components that need it. */
   readonly provides?: object
+  /** What it gives the node itself, each made with `implement`. */
+  readonly hooks?: readonly Implementation[]
   /**
    * Starts it, once the node is listening and its dependencies have started. `signal` aborts when
    * it should stop.
@@ -109,38 +105,6 @@ export interface RunningComponent<Specs extends CommandSpecs = CommandSpecs>
   status?(): ComponentStatus
   /** Lists the secrets that a revoked member knows, for `revoke`. It needs no majority. */
   secretsKnownTo?(node: NodeId, options: AbortOptions): Promise<readonly KnownSecret[]>
-  /** Set only by the component that manages the network's nodes. */
-  readonly management?: Management
-  /** Set only by the component that names the network's nodes. */
-  readonly naming?: Naming
-  /** Set only by the component that finds the sites of machines. It must not block. */
-  readonly sites?: () => Sites
-  /** Set only by the component that knows where the members are. */
-  readonly discovery?: Discovery
-  /** Set only by the component that declares `isJudge`. */
-  readonly judge?: Judge
-  /** Set only by the component that declares `isSupplier`. */
-  readonly supplier?: Supplier
-  /** Set only by the component that promotes and demotes light nodes. */
-  readonly promotions?: Promotions
-  /** Set only by the component that drains machines. */
-  readonly maintenance?: Maintenance
-  /** Set only by the component that sends traces. */
-  readonly tracer?: CommandTracer
-}
-
-/** Whether a light node takes new work, and why. */
-export interface MemberPromotion {
-  readonly isPromoted: boolean
-  /** The words that follow "promoted" or "demoted", such as `by command`. */
-  readonly reason: string
-}
-
-/** What the node itself needs from the component that promotes and demotes light nodes. */
-export interface Promotions {
-  takesWork(): boolean
-  /** Returns the promotions that a command or thresholds have decided, by node. */
-  all(): ReadonlyMap<NodeId, MemberPromotion | undefined>
 }
 
 export interface ComponentStatus {
@@ -159,66 +123,4 @@ export interface ComponentStatus {
     /** True if nothing is broken. Such a warning changes no verdict and causes no alert. */
     readonly isAdvice?: boolean
   }[]
-}
-
-/** What the node itself needs from the component that names nodes. */
-export interface Naming {
-  /** Returns the names that this node knows. It must not block, and needs no quorum. */
-  names(): NodeNames
-  /** Returns what sentences call the nodes: their names, or such as `the former nuc-2`. */
-  shownNames?(): NodeNames
-  /** Returns the labels that this node knows, in the same way. */
-  labels?(): NodeLabels
-  /** Reads a node's name, or the last one of a revoked node, from the shared state. */
-  lastNameOf?(node: string, options: AbortOptions): Promise<string | undefined>
-  /** Resolves when this node has a name, or after a short time without one. */
-  untilNamed(): Promise<void>
-}
-
-/** What the node itself needs from the component that knows where the members are. */
-export interface Discovery {
-  /** Announces this node's description, if it has changed. */
-  announce(description: NodeDescription): void
-  /** Returns the other members that this node has heard of. */
-  nodes(): readonly DiscoveredNode[]
-  /** Returns the live members that announce themselves as voters. */
-  voters?(): readonly NodeId[]
-}
-
-export interface DiscoveredNode {
-  readonly node: NodeId
-  readonly addresses: readonly string[]
-  /**
-   * `away`: no member reaches it. `offline`: it has been away for 5 minutes. Absent if only its
-   * addresses are known.
-   */
-  readonly state?: 'alive' | 'away' | 'offline'
-}
-
-/** What the node itself needs from the component that manages the shared state. */
-export interface Management {
-  /** Returns whether this node can operate without reaching any other. */
-  isSelfSufficient(): boolean
-  /** Returns whether this node is a voter. */
-  isVoter?(): boolean
-  /** Returns why this node has stopped taking part, and how to fix that. */
-  failure(): string | undefined
-  /** Resolves when the network responds to this node. */
-  handOff(options: AbortOptions): Promise<void>
-  /** Announces this node's description, if it has changed. */
-  announce(description: NodeDescription): void
-  /** Announces all services of this node, if they have changed. */
-  offer(offers: readonly Offer[]): void
-  /** Returns the descriptions that nodes have announced. */
-  nodes(): readonly (NodeDescription & { readonly node: NodeId })[]
-  /**
-   * Reports whether any key has the prefix, after each change to such a key, until the node stops.
-   */
-  watch(
-    prefix: string,
-    changed: (areThere: boolean) => void,
-    init?: Pick<MirrorInit, 'acceptsStale'>,
-  ): void
-  /** Reads whether any key has the prefix now. Unlike `watch`, it never lags. */
-  hasRecords?(prefix: string, options: AbortOptions): Promise<boolean>
 }

@@ -4,11 +4,25 @@ import type { CommandSpecs, OptionsOf, ResultOf } from '../commands/command-spec
 import type { Links, NodeContext, StateService } from './node-context.ts'
 import type { ActorOptions } from '../commands/remote-caller.ts'
 
-/** The name of a component, with the type of what it adds to the context of those that need it. */
+/**
+ * The name of a component, with the type of what it adds to the context of those that need it. The
+ * node's own services and its hooks have such keys too.
+ */
 export interface ServiceKey<Service extends object = object> {
   readonly name: string
-  /** It is never set, and only carries the type. */
+  /** A key never has it. It only carries the type. */
   readonly service?: Service
+}
+
+/** A hook or a service, under the name of its key. */
+export type Implementation = Required<ServiceKey>
+
+/** Pairs a key with a value of its type, as `hooks` takes them. */
+export function implement<Service extends object>(
+  { name }: ServiceKey<Service>,
+  service: NoInfer<Service>,
+): Implementation {
+  return { name, service }
 }
 
 /** All that the components with these keys provide. */

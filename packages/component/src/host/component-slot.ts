@@ -1,4 +1,5 @@
 import type { Clock, Defaulted, Logger, MonotonicMs } from '@mycelium/interface'
+import { prefixed } from '@mycelium/interface/errors'
 import { settleWithin, unlessAborted, withClock, withTimeout } from '@mycelium/interface/system'
 import type { Component, CreateComponent } from '../contract/component.ts'
 import type { NodeContext } from '../contract/node-context.ts'
@@ -6,6 +7,7 @@ import type { NamespacedRecords } from '../records/namespaced.ts'
 import type { SharedSecret } from '../records/secret.ts'
 import type { Check, RunningComponent } from '../contract/running-component.ts'
 import type { ConfigOf, SettingsShape } from '../contract/settings.ts'
+import { explainError } from '../remedy.ts'
 
 /** How long a stopping node waits for a component that is still starting. */
 const LATE_START_MS_MAX = 10_000
@@ -74,6 +76,26 @@ export class ComponentSlot {
   /** The records with namespaces that it declares, whether or not it runs. */
   get namespaced(): Promise<NamespacedRecords> | undefined {
     return (this.#namespaced ??= this.component.loadNamespaced?.())
+  }
+
+  /**
+   * Reads from the running component. An exception becomes a failed health check, so that it
+   * affects neither the daemon nor other components.
+   */
+  read<Answer>(what: string, read: (running: RunningComponent) => Answer): Answer | undefined {
+    const { name } = this.component
+    try {
+      this.faults.delete(what)
+      return this.running && read(this.running)
+    } catch (error) {
+      this.faults.set(what, { name, ok: false, ...prefixed(`${what}: `, explainError(error)) })
+      return undefined
+    }
+  }
+
+  /** A component whose `isBusy` throws is treated as busy. */
+  get isBusy(): boolean {
+    return this.calls > 0 || (this.read('isBusy', (one) => one.isBusy?.() ?? false) ?? true)
   }
 
   /** Imports and creates the component, after its dependencies, without starting any of them. */

@@ -78,7 +78,7 @@ export async function accept(
 }
 
 async function find(context: Context, options: AbortOptions): Promise<Found[]> {
-  const lists = ((await context.declaredSecrets?.()) ?? []).map(async (kind) => {
+  const lists = (await context.declaredSecrets()).map(async (kind) => {
     const store = new SecretStore(context, kind)
     return (await store.list(options)).flatMap(({ key, entry }) =>
       kind.knownToRevoked(context, entry).map((secret) => ({ store, key, secret })),

@@ -73,8 +73,8 @@ export class Reconciler implements AsyncDisposable {
   async #reconcile(options: AbortOptions): Promise<void> {
     const context = this.#context
     const hasRecords = (prefix: string): boolean => this.#hasHadRecords(prefix)
-    const secrets = isFullNode(context) ? await context.declaredSecrets?.(hasRecords) : []
-    await this.#followOnly(secrets ?? [])
+    const secrets = isFullNode(context) ? await context.declaredSecrets(hasRecords) : []
+    await this.#followOnly(secrets)
     for (const { mirror, isUsed } of this.#prefixes.values()) if (isUsed) await mirror.stop()
     this.#noteMembers()
     const failures: unknown[] = []

@@ -12,9 +12,11 @@ import { ComponentHost } from '../host/component-host.ts'
 import { DirectoryGuard } from '../host/directory-guard.ts'
 import { EventFeed } from '../host/event-feed.ts'
 import { type Dispatcher, execute, type ExecuteOptions, screen } from '../host/execute.ts'
+import { programOf } from '../host/keyed.ts'
 import { RefusalAudit } from '../host/refusal-audit.ts'
 import type { MemberStatus } from '../commands/node-commands.ts'
 import type { NodeContext } from '../contract/node-context.ts'
+import type { WithProgram } from '../keys/node-services.ts'
 import type { Paths } from '../machine/paths.ts'
 import { ReconcileLoop } from '../toolkit/reconcile-loop.ts'
 import type { CallAs } from '../commands/remote-caller.ts'
@@ -70,9 +72,10 @@ export class NodeRun implements AsyncDisposable {
     ]
     this.#history = new EventFeed(logger, membership.node)
     this.#history.follow(deps.onEvent)
-    const contextOf = (component: Component): NodeContext => {
+    const contextOf = (component: Component): NodeContext & WithProgram => {
       const context = this.#createContext(component)
-      return { ...context, ...deps.extendContext?.(context) }
+      const extended = { ...context, ...deps.extendContext?.(context) }
+      return { program: programOf(extended), ...extended }
     }
     this.#host = new ComponentHost(
       { clock, logger, contextOf, config: composition.config, isSelfRevoked: deps.isRevoked },

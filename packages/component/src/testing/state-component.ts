@@ -2,11 +2,13 @@
 import type { Clock, NodeId, RangePage } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { type Component, defineComponent } from '../contract/component.ts'
+import { implement } from '../contract/service-key.ts'
 import { codeOf } from '../errors.ts'
+import { type Management, MANAGEMENT_HOOK } from '../keys/hooks.ts'
 import { isFullNode } from '../toolkit/full-node.ts'
 import type { NodeContext, StateService } from '../contract/node-context.ts'
 import { isReachable } from '../toolkit/reachability.ts'
-import type { Management, RunningComponent } from '../contract/running-component.ts'
+import type { RunningComponent } from '../contract/running-component.ts'
 import type { MemoryDirectory } from './memory-directory.ts'
 import type { Connection, MemoryLinks } from './memory-links.ts'
 
@@ -42,7 +44,7 @@ function createState(
       askState: async <Result>(ask: () => Promise<Result>) => await ask(),
       primary: { ...createPrimary(deps, context), state },
     } satisfies StateService & { readonly primary: object },
-    management: createManagement(deps, context),
+    hooks: [implement(MANAGEMENT_HOOK, createManagement(deps, context))],
   }
 }
 

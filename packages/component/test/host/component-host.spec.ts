@@ -2,9 +2,12 @@ import { createVirtualClock, type VirtualClock } from '@mycelium/simulator'
 import { beforeEach, expect, it } from 'vitest'
 import type { Component } from '../../src/contract/component.ts'
 import type { NodeContext, Offer } from '../../src/contract/node-context.ts'
+import { implement } from '../../src/contract/service-key.ts'
+import { LINGER_MS, RETRY_MS } from '../../src/host/reconciler.ts'
+import { type Management, MANAGEMENT_HOOK } from '../../src/keys/hooks.ts'
 import { systemPaths } from '../../src/machine/paths.ts'
-import type { Management, RunningComponent } from '../../src/contract/running-component.ts'
-import { ComponentHost, LINGER_MS, RETRY_MS } from '../../src/host/component-host.ts'
+import type { RunningComponent } from '../../src/contract/running-component.ts'
+import { ComponentHost } from '../../src/host/component-host.ts'
 
 const LONG_MS = 5 * LINGER_MS
 
@@ -49,7 +52,7 @@ async function hostOf(...components: Component[]): Promise<ComponentHost> {
   const manager: Component = {
     name: 'manager',
     starts: 'always',
-    load: async () => () => ({ handlers: {}, management }),
+    load: async () => () => ({ handlers: {}, hooks: [implement(MANAGEMENT_HOOK, management)] }),
   }
   const deps = {
     clock,

@@ -6,7 +6,7 @@ import * as z from 'zod'
 import { defineComponent } from '../../src/contract/component.ts'
 import { ForbiddenError } from '../../src/errors.ts'
 import { isFullNode } from '../../src/toolkit/full-node.ts'
-import { LINGER_MS } from '../../src/host/component-host.ts'
+import { LINGER_MS } from '../../src/host/reconciler.ts'
 import type { SharedState } from '../../src/contract/node-context.ts'
 import { createTestNetwork, type TestNetworkInit, type TestNode } from '../../src/testing.ts'
 

@@ -1,6 +1,12 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { codeOf, type Component, defineComponent, EXIT_CONFLICT } from '@mycelium/component'
+import {
+  codeOf,
+  type Component,
+  defineComponent,
+  EXIT_CONFLICT,
+  JUDGE_HOOK,
+} from '@mycelium/component'
 import { addConsensus } from './cli.ts'
 import { CONSENSUS_COMMANDS, logStatus, type LogStatus } from './commands.ts'
 import { metricsOf } from './metrics.ts'
@@ -10,7 +16,7 @@ import { SERVICE } from './terms.ts'
 /** The component for the BFT decisions of full nodes, and the trust that follows from them. */
 export const consensusComponent: Component = defineComponent({
   name: 'consensus',
-  isJudge: true,
+  startsFor: [JUDGE_HOOK],
   records: `services/${SERVICE}/`,
   isWantedAtStart: (_, { dataFolder }) => existsSync(join(dataFolder, 'components/consensus')),
   settings: CONSENSUS_SETTINGS,

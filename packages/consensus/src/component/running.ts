@@ -1,6 +1,8 @@
 /** Wires the running component into the node. */
 import {
+  implement,
   type Judge,
+  JUDGE_HOOK,
   type NodeContext,
   NotReadyError,
   type RunningComponent,
@@ -33,7 +35,7 @@ export async function createConsensusComponent(
     manager.reconciler && statusOf(manager, manager.reconciler)
   return {
     handlers: handlersOf(manager),
-    judge: judgeOf(manager),
+    hooks: [implement(JUDGE_HOOK, judgeOf(manager))],
     start: () => manager.start(),
     isBusy: () => manager.isInUse,
     offers: () => (manager.isInUse ? [{ service: SERVICE }] : []),

@@ -2,6 +2,7 @@ import {
   examine,
   firstOf,
   type InputOf,
+  JUDGE_HOOK,
   type NodeCommands,
   NotRunningError,
   type Paths,
@@ -72,7 +73,7 @@ async function executeOn(
 ): Promise<unknown> {
   const { composition, config } = init.effective
   await using parts = await openNodeParts({ logger: SILENT }, { ...init, config })
-  const judge = composition.components.find(({ isJudge }) => isJudge)
+  const judge = composition.components.find(({ startsFor }) => startsFor?.includes(JUDGE_HOOK))
   if (judge && (await judge.isWantedAtStart?.(config, init.paths))) {
     await (await judge.loadOffline?.())?.open?.(offlineContextOf(parts, judge))
   }

@@ -1,6 +1,7 @@
 /** The commands of a machine that serves a network without being a member, such as an edge. */
-import { NotReadyError, type Paths, type Standalone } from '@mycelium/component'
+import { NotReadyError, type Paths, type Standalone, STANDALONE_HOOK } from '@mycelium/component'
 import type { CommandContext } from '@mycelium/component/cli'
+import { hookOf } from '@mycelium/component/host'
 import type { Composition } from '../composition.ts'
 import type { EffectiveConfig } from '../config/config.ts'
 
@@ -18,7 +19,7 @@ async function findStandalone(
   paths: Paths,
 ): Promise<Standalone | undefined> {
   for (const component of components) {
-    const standalone = await component.loadStandalone?.(paths)
+    const standalone = await hookOf(component, STANDALONE_HOOK)?.(paths)
     if (standalone !== undefined) return standalone
   }
   return undefined

@@ -12,6 +12,8 @@ const callback = z.custom((value) => typeof value === 'function', 'must be a fun
 const anObject = z.object({})
 const COMMAND = /^[a-z][a-z0-9-]*(?:\.[a-z][a-z0-9-]*)*$/
 
+type OnlyBuiltIn = 'startsFor' | 'headline' | 'isJudge' | 'isSupplier'
+
 /** Validates a component declaration, to catch the usual mistakes of untyped code. */
 const DECLARATION = z.strictObject({
   name: z.string(),
@@ -28,6 +30,7 @@ const DECLARATION = z.strictObject({
   loadPeers: callback,
   isWantedAtStart: callback,
   loadStandalone: callback,
+  hooks: z.array(z.object({ name: z.string(), service: z.unknown() })).optional(),
   dev: callback,
   offer: z
     .object({
@@ -61,7 +64,7 @@ const DECLARATION = z.strictObject({
       }),
     )
     .optional(),
-} satisfies Record<Exclude<keyof Component, 'headline' | 'isJudge' | 'isSupplier'>, z.ZodType>)
+} satisfies Record<Exclude<keyof Component, OnlyBuiltIn>, z.ZodType>)
 
 /**
  * Imports a module's `component` export. The module runs with all privileges of this process.

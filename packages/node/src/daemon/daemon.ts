@@ -1,5 +1,4 @@
 /** Assembles, starts and stops the daemon of a node. */
-import { readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import {
@@ -23,9 +22,11 @@ import {
   DirectoryGuard,
   EventFeed,
   execute,
+  type NodeServices,
   type RemoteDeps,
   screen,
   serveRemote,
+  servicesFor,
   startAdminServer,
 } from '@mycelium/component/host'
 import { type Fabric, type FabricTransport, measureCapabilities } from '@mycelium/fabric'
@@ -46,6 +47,7 @@ import {
   offlineContextOf,
   openNodeParts,
 } from '@mycelium/membership'
+import { BUILT_IN } from '../composition.ts'
 import { removeLedger } from '../config/network-settings.ts'
 import type { LoadedConfig } from '../config/read-config.ts'
 import { OwnRevocation } from '../core/own-revocation.ts'
@@ -60,6 +62,7 @@ import { NetworkComponents } from './network-components.ts'
 import { createNodeFabric } from './node-fabric.ts'
 import { createReleases } from './releases.ts'
 import { scoresBy } from './trust-scores.ts'
+import { groupOf } from './unix-group.ts'
 import { DaemonView, type Running, type ViewedNode } from './view.ts'
 import { watchRevocation } from './watch-revocation.ts'
 
@@ -69,7 +72,7 @@ export interface DaemonDeps extends DaemonConfigurationDeps {
   /** @default those of a daemon that cannot restart itself */
   readonly releases?: Releases
   /** @default the daemon takes no part in a shutdown of the network */
-  readonly halt?: NodeContext['halt']
+  readonly halt?: NodeServices['halt']
 }
 
 export interface DaemonInit {
@@ -134,19 +137,6 @@ export async function startDaemon(deps: DaemonDeps, init: DaemonInit): Promise<D
     },
     health: (reachedBefore) => node.view.health(reachedBefore),
     [Symbol.asyncDispose]: () => ends.disposeAsync(),
-  }
-}
-
-/** Looks up the id of a Unix group, if it exists (group(5)). */
-export function groupOf(name: string): { readonly groupId?: number } {
-  try {
-    const line = readFileSync('/etc/group', 'utf8')
-      .split('\n')
-      .find((one) => one.startsWith(`${name}:`))
-    const id = line?.split(':')[2]
-    return id === undefined ? {} : { groupId: Number(id) }
-  } catch {
-    return {} // the machine has no group file
   }
 }
 
@@ -285,7 +275,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     // The fabric creates each named transport only once, but a component may start many times.
     const transports = new Map<string, FabricTransport>()
     const { membership } = parts
-    const releases = this.#deps.releases ?? createReleases(deps, this.init)
+    const services = this.#makeServices(parts, () => host)
     const mesh = createMeshControl({ fabric, membership, effective, components: () => host })
     const directories = new DirectoryGuard(
       { ...parts, ...deps },
@@ -293,6 +283,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
     )
     const contextOf = (component: Component): NodeContext => ({
       ...offlineContextOf(parts, component),
+      ...servicesFor(component, services, { isBuiltIn: BUILT_IN.components.includes(component) }),
       ...deps,
       logger: history.loggerFor(component.words),
       history,
@@ -315,23 +306,13 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       shownNames: () => this.view.shownNames(),
       lastNameOf: async (...args) => await host.naming?.lastNameOf?.(...args),
       hasDiskFault: (node) => this.running?.faults.hasDiskFault(node) ?? false,
-      recordStall: (...args) => this.stalls.record(...args),
-      followStalls: (listener) => this.stalls.follow(listener),
       heavyWork: this.#heavyWork,
       call: async (name, input, options) => {
         await this.network.supplyFor(name, options)
         const command = checkedCommand(this.network.composition, name, input, this.view.names())
         return await execute(createDispatcher(this.executor), command, options)
       },
-      serveCommands: (server, authenticate) => serveRemote(server, { ...this.admin, authenticate }),
-      callAs: callerCommands(this.admin),
-      configuration: this.configuration,
-      releases,
-      halt: this.#deps.halt,
-      loader: this.network,
       auditRefusal: (...args) => parts.refusals.append(...args),
-      keepFormerKey: () => keepFormerKey(parts),
-      declaredSecrets: (...args) => host.declaredSecrets(...args),
       declaredNamespaced: () => host.declaredNamespaced(),
       trust: host.trust,
       workload: host.workload,
@@ -348,6 +329,22 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       (asked) => this.view.findings(asked),
     )
     return host
+  }
+
+  #makeServices(parts: NodeParts, host: () => ComponentHost): NodeServices {
+    const { logger, releases, halt } = this.#deps
+    return {
+      configuration: this.configuration,
+      releases: releases ?? createReleases({ logger }, this.init),
+      loader: this.network,
+      keepFormerKey: () => keepFormerKey(parts),
+      halt,
+      serveCommands: (server, authenticate) => serveRemote(server, { ...this.admin, authenticate }),
+      callAs: callerCommands(this.admin),
+      declaredSecrets: (...args) => host().declaredSecrets(...args),
+      recordStall: (...args) => this.stalls.record(...args),
+      followStalls: (listener) => this.stalls.follow(listener),
+    }
   }
 
   async #makeBootstrap(

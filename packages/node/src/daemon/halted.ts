@@ -1,8 +1,9 @@
 /** The process of a node between `mycelium shutdown` and its next start. */
 import { type HaltOrder, ShutDownError } from '@mycelium/component'
 import { startAdminServer } from '@mycelium/component/host'
-import { type Daemon, type DaemonDeps, type DaemonInit, groupOf } from './daemon.ts'
+import type { Daemon, DaemonDeps, DaemonInit } from './daemon.ts'
 import { startAgain } from './trial/start-again.ts'
+import { groupOf } from './unix-group.ts'
 
 /** An order to halt whose wait has begun. */
 export interface Halt {

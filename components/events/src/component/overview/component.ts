@@ -1,4 +1,4 @@
-import { type Component, defineComponent } from '@mycelium/component'
+import { type Component, defineComponent, HEADLINE_HOOK, implement } from '@mycelium/component'
 import { PRIMARY_SERVICE } from '@mycelium/spores/component'
 import { addOverview, fetchHeadline } from './cli.ts'
 import { OVERVIEW_COMMANDS } from './commands.ts'
@@ -9,6 +9,6 @@ export const overviewComponent: Component = defineComponent({
   needs: [PRIMARY_SERVICE],
   commands: OVERVIEW_COMMANDS,
   cli: addOverview,
-  headline: fetchHeadline,
+  hooks: [implement(HEADLINE_HOOK, fetchHeadline)],
   load: async () => (await import('./running.ts')).createOverview,
 })

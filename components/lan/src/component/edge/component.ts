@@ -1,6 +1,12 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Component, defineComponent, STATE_SERVICE } from '@mycelium/component'
+import {
+  type Component,
+  defineComponent,
+  implement,
+  STANDALONE_HOOK,
+  STATE_SERVICE,
+} from '@mycelium/component'
 import { NODE_LINKS_SERVICE } from '@mycelium/rhizomorph/component'
 import { VMS_VIEW_SERVICE } from '../vms-view.ts'
 import { addEdge } from './cli.ts'
@@ -22,6 +28,10 @@ export const edge: Component = defineComponent({
     },
   },
   loadSecret: async () => (await import('./secret.ts')).EDGE_ACCESS,
-  loadStandalone: async (paths) => await (await import('./standalone.ts')).standaloneEdge(paths),
+  hooks: [
+    implement(STANDALONE_HOOK, async (paths) =>
+      (await import('./standalone.ts')).standaloneEdge(paths),
+    ),
+  ],
   load: async () => (await import('./running.ts')).createEdge,
 })

@@ -1,4 +1,4 @@
-import { type Component, defineComponent } from '@mycelium/component'
+import { type Component, defineComponent, HALT_SERVICE, PROGRAM_SERVICE } from '@mycelium/component'
 import { PRIMARY_SERVICE } from '@mycelium/spores/component'
 import * as z from 'zod'
 import { addMachines } from './cli.ts'
@@ -13,7 +13,7 @@ interface Fields {
 /** The component that takes machines out of service and back, one at a time. */
 export const machinesComponent: Component = defineComponent({
   name: MACHINES_SERVICE,
-  needs: [PRIMARY_SERVICE],
+  needs: [PRIMARY_SERVICE, HALT_SERVICE, PROGRAM_SERVICE],
   // A full node may ask at any time what this machine's departure would lose.
   starts: 'always',
   commands: MACHINE_COMMANDS,

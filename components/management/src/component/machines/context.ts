@@ -1,11 +1,11 @@
-import type { DrainState, NodeContext } from '@mycelium/component'
+import type { DrainState, NodeContext, WithHalt, WithProgram } from '@mycelium/component'
 import type { PrimaryState } from '@mycelium/spores/component'
 import type { Drain } from '../../core/turn.ts'
 import type { ShutdownState } from './network-shutdown/state.ts'
 import type { TurnStore } from './store.ts'
 
 /** What the parts of the component share. */
-export interface Context extends NodeContext, PrimaryState {
+export interface Context extends NodeContext, PrimaryState, WithHalt, WithProgram {
   readonly store: TurnStore
   readonly shutdown: ShutdownState
   readonly bootId: string

@@ -54,11 +54,11 @@ export interface Managers {
   /** The managers of an upgrade and of drains and reboots, if they are known. */
   readonly update?: readonly string[] | undefined
   /** The manager of a rollout of settings, if it is known. */
-  readonly configuration?: readonly string[] | undefined
+  readonly settings?: readonly string[] | undefined
 }
 
 /** Says where the managers run. */
-export function describeManagers({ network, update, configuration }: Managers): string {
+export function describeManagers({ network, update, settings }: Managers): string {
   if (network === undefined) {
     return (
       'no majority in reach, so network, update and configuration wait; this node keeps its ' +
@@ -69,6 +69,6 @@ export function describeManagers({ network, update, configuration }: Managers): 
     if (nodes === undefined) return 'unknown'
     return nodes.length === 0 ? 'idle' : `on ${nodes.join(' and ')}`
   }
-  const leased = `update ${at(update)}; configuration ${at(configuration)}`
+  const leased = `update ${at(update)}; configuration ${at(settings)}`
   return `network on ${network}; ${leased}; security, monitoring on each node`
 }

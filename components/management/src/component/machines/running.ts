@@ -1,12 +1,16 @@
 import { existsSync, readFileSync } from 'node:fs'
 import {
   type DrainState,
+  implement,
+  MAINTENANCE_HOOK,
   type NodeContext,
   type Offer,
   offersOfFormats,
   OLD_PROCESSES_SERVICE,
   type Providing,
   type RunningComponent,
+  type WithHalt,
+  type WithProgram,
 } from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import type { Mirror } from '@mycelium/interface/mirror'
@@ -32,7 +36,7 @@ const REBOOT_REQUIRED = '/run/reboot-required'
 
 /** Creates the component. All code beyond following the record is loaded when it is needed. */
 export function createMachines(
-  node: NodeContext & PrimaryState,
+  node: NodeContext & PrimaryState & WithHalt & WithProgram,
 ): Providing<typeof MACHINE_COMMANDS, TurnsOfNode> {
   const context: Context = {
     ...node,
@@ -63,19 +67,21 @@ export function createMachines(
     },
     handlers: handlersOf(context),
     provides: { turns: turnsOf(context) },
-    maintenance: {
-      get own() {
-        return drainOf(membership.node)
-      },
-      get shutdownPhase() {
-        return shutdown.phase
-      },
-      drainOf,
-      describe: (id) => {
-        const drain = drainIn(store.cached, id)
-        return drain && describeDrain(drain)
-      },
-    },
+    hooks: [
+      implement(MAINTENANCE_HOOK, {
+        get own() {
+          return drainOf(membership.node)
+        },
+        get shutdownPhase() {
+          return shutdown.phase
+        },
+        drainOf,
+        describe: (id) => {
+          const drain = drainIn(store.cached, id)
+          return drain && describeDrain(drain)
+        },
+      }),
+    ],
     offers: () => offersOf(context),
     renew: async () => ({ waits: [], left: oldProcessesOf(context) }),
     ...statusOf(context),
@@ -117,14 +123,14 @@ function statusOf(context: Context): Pick<RunningComponent, 'refresh' | 'status'
     refresh: async () => {
       const options = { signal: AbortSignal.timeout(REFRESH_MS_MAX) }
       const { view, leader } = primary.status()
-      const [state, update, configuration] = await Promise.all([
+      const [state, update, settings] = await Promise.all([
         // A node without a replica has to ask who leads.
         view ? { leader } : primary.members(options).catch(() => undefined),
         holdersOf(context, ['upgrades', 'machines'], options),
         holdersOf(context, ['settings'], options),
       ])
       asked = { leader: state?.leader }
-      holders = { update, configuration }
+      holders = { update, settings }
     },
     status: () => {
       const lines = describeRecord(store.cached)
@@ -158,11 +164,11 @@ async function holdersOf(
 }
 
 /** The formats are announced here, because the component `upgrades` does not always run. */
-function offersOf({ store, bootId, releases }: Context): readonly Offer[] {
+function offersOf({ store, bootId, program }: Context): readonly Offer[] {
   const isAsked = store.cached.window !== undefined && existsSync(REBOOT_REQUIRED)
   return [
     ...(isAsked ? [{ service: REBOOT_SERVICE, details: { bootId: [bootId] } }] : []),
-    ...offersOfFormats(releases?.lastingFormats?.() ?? {}),
+    ...offersOfFormats(program.lastingFormats()),
   ]
 }
 

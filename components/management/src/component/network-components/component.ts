@@ -1,6 +1,13 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Component, defineComponent, LINKS_SERVICE } from '@mycelium/component'
+import {
+  type Component,
+  defineComponent,
+  LINKS_SERVICE,
+  LOADER_SERVICE,
+  PROGRAM_SERVICE,
+  SUPPLIER_HOOK,
+} from '@mycelium/component'
 import { PRIMARY_SERVICE } from '@mycelium/spores/component'
 import { addComponents } from './cli.ts'
 import { COMPONENT_COMMANDS } from './commands.ts'
@@ -9,8 +16,8 @@ import { COMPONENTS_PREFIX, SUPPLIER } from './constants.ts'
 /** The component that fetches, verifies and loads the signed components of others. */
 export const networkComponentsComponent: Component = defineComponent({
   name: SUPPLIER,
-  isSupplier: true,
-  needs: [PRIMARY_SERVICE, LINKS_SERVICE],
+  startsFor: [SUPPLIER_HOOK],
+  needs: [PRIMARY_SERVICE, LINKS_SERVICE, LOADER_SERVICE, PROGRAM_SERVICE],
   records: COMPONENTS_PREFIX,
   // The last component may have been removed while this node was off.
   isWantedAtStart: (_, { dataFolder }) =>

@@ -1,38 +1,28 @@
 import { join } from 'node:path'
-import {
-  type Links,
-  type NodeContext,
-  NotReadyError,
-  type RunningComponent,
-} from '@mycelium/component'
-import type { PrimaryState } from '@mycelium/spores/component'
+import { implement, NotReadyError, type RunningComponent, SUPPLIER_HOOK } from '@mycelium/component'
 import { ArchiveExchange } from '../archive-exchange.ts'
 import type { Commands } from './commands.ts'
-import type { Context } from './context.ts'
+import type { Context, Deps } from './context.ts'
 import { handlersOf, supplierOf } from './handlers.ts'
 import { answerTrial, TRIALS } from './peer-rpc.ts'
 import { Reconciler } from './reconciler.ts'
 import { ComponentStore } from './store.ts'
 
-export function createNetworkComponents(
-  node: NodeContext & PrimaryState & Links,
-): RunningComponent<Commands> {
-  const { loader, folder } = node
-  if (loader === undefined) throw new TypeError('context must have a loader')
+export function createNetworkComponents(node: Deps): RunningComponent<Commands> {
   const stop = new AbortController()
   const store = new ComponentStore(node)
   const archives = new ArchiveExchange(node, {
     kind: 'component',
-    folder: join(folder, 'archives'),
+    folder: join(node.folder, 'archives'),
   })
-  const context: Context = { ...node, loader, store, archives, stopped: stop.signal }
+  const context: Context = { ...node, store, archives, stopped: stop.signal }
   const reconciler = new Reconciler(context)
   const { loop } = reconciler
   const ends = new AsyncDisposableStack()
   ends.use(reconciler)
   return {
     handlers: handlersOf(context, reconciler),
-    supplier: supplierOf(context, reconciler),
+    hooks: [implement(SUPPLIER_HOOK, supplierOf(context, reconciler))],
     // It loads nothing before it returns, so no component can fail or delay the daemon's start.
     start: async () => {
       await archives

@@ -15,7 +15,7 @@ const RETRY_MS = 250
 
 /** Returns the path of the module to import. Rejects with the reason why it must not be. */
 export async function verifiedModule(context: Context, addition: Addition): Promise<string> {
-  const { archives, releases, trust } = context
+  const { archives, program, trust } = context
   const { name, id } = addition
   const subject = { kind: 'component', name, id } as const
   const checkApproval = (): void => {
@@ -29,7 +29,7 @@ export async function verifiedModule(context: Context, addition: Addition): Prom
   const head = await wholeCopy(context, addition)
   if (head.manifest.kind !== 'component' || head.manifest.name !== name)
     throw new ConflictError(`its file is the ${head.manifest.kind} ${head.manifest.name}`)
-  checkSignatures(head, (await releases?.trusted()) ?? { keys: [], needed: 1 })
+  checkSignatures(head, await program.trusted())
   // A fetch takes time, in which a new node may have learned of the policy.
   await patiently(context, checkApproval)
   return join(archives.folderOf(id), ENTRY_FILE)

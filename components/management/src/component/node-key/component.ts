@@ -1,6 +1,12 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Component, defineComponent, STATE_SERVICE } from '@mycelium/component'
+import {
+  type Component,
+  DECLARED_SECRETS_SERVICE,
+  defineComponent,
+  FORMER_KEY_SERVICE,
+  STATE_SERVICE,
+} from '@mycelium/component'
 import { addReplaceKey } from './cli.ts'
 import { NODE_KEY_COMMANDS } from './commands.ts'
 import { NODE_KEY, REPLACEMENT_FILE } from './constants.ts'
@@ -11,7 +17,7 @@ import { NODE_KEY, REPLACEMENT_FILE } from './constants.ts'
  */
 export const nodeKeyComponent: Component = defineComponent({
   name: NODE_KEY,
-  needs: [STATE_SERVICE],
+  needs: [STATE_SERVICE, FORMER_KEY_SERVICE, DECLARED_SECRETS_SERVICE],
   isWantedAtStart: (_, { dataFolder }) =>
     existsSync(join(dataFolder, 'components', NODE_KEY, REPLACEMENT_FILE)),
   commands: NODE_KEY_COMMANDS,

@@ -1,3 +1,8 @@
-import type { NodeContext, StateService } from '@mycelium/component'
+import type {
+  NodeContext,
+  StateService,
+  WithDeclaredSecrets,
+  WithFormerKey,
+} from '@mycelium/component'
 
-export type Context = NodeContext & StateService
+export type Context = NodeContext & StateService & WithFormerKey & WithDeclaredSecrets

@@ -86,7 +86,7 @@ async function checkSecrets(
   others: readonly string[],
   options: AbortOptions,
 ): Promise<void> {
-  for (const secret of (await context.declaredSecrets?.()) ?? []) {
+  for (const secret of await context.declaredSecrets()) {
     if (secret.spec.purposeOf === undefined) continue
     for (const { entry } of await new SecretStore(context, secret).list(options)) {
       const holders = secret.holdersOf(entry)

@@ -66,7 +66,7 @@ async function inheritInAdvance(
 }
 
 async function inherit(context: Context, node: string, options: AbortOptions): Promise<void> {
-  for (const secret of (await context.declaredSecrets?.()) ?? []) {
+  for (const secret of await context.declaredSecrets()) {
     const store = new SecretStore(context, secret)
     for (const record of new Set((await store.list(options)).map((one) => one.key)))
       await store.change(record, (entry) => secret.inherit(context, entry, node), options)

@@ -1,4 +1,4 @@
-import { type Component, defineComponent } from '@mycelium/component'
+import { type Component, CONFIGURATION_SERVICE, defineComponent } from '@mycelium/component'
 import { PRIMARY_SERVICE } from '@mycelium/spores/component'
 import { MACHINES_SERVICE } from '../machines/service.ts'
 import { addSettings } from './cli.ts'
@@ -8,7 +8,7 @@ import { SETTINGS_PREFIX } from './constants.ts'
 /** The component that keeps the network's settings, and rolls them out one machine at a time. */
 export const settingsComponent: Component = defineComponent({
   name: 'settings',
-  needs: [PRIMARY_SERVICE, MACHINES_SERVICE],
+  needs: [PRIMARY_SERVICE, MACHINES_SERVICE, CONFIGURATION_SERVICE],
   records: SETTINGS_PREFIX,
   commands: SETTINGS_COMMANDS,
   cli: addSettings,

@@ -1,11 +1,12 @@
-import type { Configuration, NodeContext } from '@mycelium/component'
+import type { NodeContext, WithConfiguration } from '@mycelium/component'
 import type { PrimaryState } from '@mycelium/spores/component'
 import type { TurnsOfNode } from '../machines/turns.ts'
 import type { SettingsStore } from './store.ts'
 
+export type Deps = NodeContext & PrimaryState & TurnsOfNode & WithConfiguration
+
 /** What the parts of this component share. */
-export interface SettingsContext extends NodeContext, PrimaryState, TurnsOfNode {
-  readonly configuration: Configuration
+export interface SettingsContext extends Deps {
   readonly store: SettingsStore
 }
 

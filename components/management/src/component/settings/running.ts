@@ -1,9 +1,8 @@
-import type { NodeContext, RunningComponent } from '@mycelium/component'
-import type { PrimaryState } from '@mycelium/spores/component'
+import type { RunningComponent } from '@mycelium/component'
 import { FINDINGS } from '../findings.ts'
-import type { TurnsOfNode } from '../machines/turns.ts'
 import { loopOf } from '../roll/loop.ts'
 import type { SETTINGS_COMMANDS } from './commands.ts'
+import type { Deps } from './context.ts'
 import { describeRollout } from './describe.ts'
 import { settingsHandlers } from './handlers.ts'
 import { OwnSettings } from './own-settings.ts'
@@ -11,13 +10,9 @@ import { RolloutManager } from './reconciler.ts'
 import { offerOf } from './reports.ts'
 import { SettingsStore } from './store.ts'
 
-export function createSettings(
-  node: NodeContext & PrimaryState & TurnsOfNode,
-): RunningComponent<typeof SETTINGS_COMMANDS> {
-  const { configuration } = node
-  if (configuration === undefined) throw new TypeError('context must have a configuration')
+export function createSettings(node: Deps): RunningComponent<typeof SETTINGS_COMMANDS> {
   const store = new SettingsStore(node)
-  const context = { ...node, configuration, store }
+  const context = { ...node, store }
   const own = new OwnSettings(context)
   const manager = new RolloutManager(context)
   let mirror: AsyncDisposable | undefined
@@ -34,7 +29,8 @@ export function createSettings(
         managerLoop.wake()
       })
       running = [ownLoop.run(() => own.reconcile({ signal }))]
-      if (!configuration.isTrial) running.push(managerLoop.run(() => manager.reconcile(signal)))
+      if (!node.configuration.isTrial)
+        running.push(managerLoop.run(() => manager.reconcile(signal)))
     },
     offers: () => (own.report ? [offerOf(own.report)] : []),
     status: () => {

@@ -1,4 +1,10 @@
-import { type Component, defineComponent, LINKS_SERVICE } from '@mycelium/component'
+import {
+  type Component,
+  defineComponent,
+  LINKS_SERVICE,
+  PROGRAM_SERVICE,
+  RELEASES_SERVICE,
+} from '@mycelium/component'
 import { PRIMARY_SERVICE } from '@mycelium/spores/component'
 import { MACHINES_SERVICE } from '../machines/service.ts'
 import { addUpgrade } from './cli.ts'
@@ -8,7 +14,7 @@ import { UPGRADE_KEY } from './constants.ts'
 /** The component that spreads a release, and brings the machines to it one at a time. */
 export const upgradesComponent: Component = defineComponent({
   name: 'upgrades',
-  needs: [PRIMARY_SERVICE, LINKS_SERVICE, MACHINES_SERVICE],
+  needs: [PRIMARY_SERVICE, LINKS_SERVICE, MACHINES_SERVICE, RELEASES_SERVICE, PROGRAM_SERVICE],
   records: UPGRADE_KEY,
   commands: UPGRADE_COMMANDS,
   cli: addUpgrade,

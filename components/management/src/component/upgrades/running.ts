@@ -1,10 +1,9 @@
-import type { Links, NodeContext, RunningComponent } from '@mycelium/component'
-import type { PrimaryState } from '@mycelium/spores/component'
+import type { RunningComponent } from '@mycelium/component'
 import { ArchiveExchange } from '../archive-exchange.ts'
 import { FINDINGS } from '../findings.ts'
-import type { TurnsOfNode } from '../machines/turns.ts'
 import { loopOf } from '../roll/loop.ts'
 import type { UPGRADE_COMMANDS } from './commands.ts'
+import type { Deps } from './context.ts'
 import { describeUpgrade } from './describe.ts'
 import { upgradeHandlers } from './handlers.ts'
 import { OldSlots } from './old-slots.ts'
@@ -13,18 +12,14 @@ import { UpgradeManager } from './reconciler.ts'
 import { offerOf } from './reports.ts'
 import { UpgradeStore } from './store.ts'
 
-export function createUpgrades(
-  node: NodeContext & PrimaryState & Links & TurnsOfNode,
-): RunningComponent<typeof UPGRADE_COMMANDS> {
-  const { releases, configuration } = node
-  if (releases === undefined) throw new TypeError('context must have releases')
+export function createUpgrades(node: Deps): RunningComponent<typeof UPGRADE_COMMANDS> {
   const store = new UpgradeStore(node)
-  const slots = new ArchiveExchange(node, { kind: 'release', folder: releases.folder })
-  const context = { ...node, releases, store, slots, uploads: new Set<string>() }
+  const slots = new ArchiveExchange(node, { kind: 'release', folder: node.releases.folder })
+  const context = { ...node, store, slots, uploads: new Set<string>() }
   const [own, manager] = [new OwnRelease(context), new UpgradeManager(context)]
   const oldSlots = new OldSlots(context)
   // The process of a try only responds to commands.
-  const isTrial = configuration?.isTrial === true
+  const { isTrial } = node.program
   let mirror: AsyncDisposable | undefined
   let running: Promise<void>[] = []
   return {

@@ -1,7 +1,7 @@
 /** Runs the commands of browsers, and carries their messages in both directions (see wire.ts). */
 import { randomUUID } from 'node:crypto'
 import { PassThrough } from 'node:stream'
-import { ConflictError, NotReadyError, type RemoteCaller, UsageError } from '@mycelium/component'
+import { ConflictError, type RemoteCaller, UsageError } from '@mycelium/component'
 import { unlessAborted } from '@mycelium/interface/system'
 import * as z from 'zod'
 import { type CommandLine, HEARTBEAT_MS } from '../../wire.ts'
@@ -43,8 +43,6 @@ export class CommandStreams {
 
   async run(exchange: Exchange, { caller, name, isDetached }: Run): Promise<void> {
     const { response, signal: closed } = exchange
-    const { callAs } = this.#context
-    if (callAs === undefined) throw new NotReadyError('this node runs no remote commands')
     const signal = isDetached ? AbortSignal.timeout(DETACHED_MS_MAX) : closed
     const send = (line: CommandLine): Promise<void> => write(exchange, JSON.stringify(line))
     const [stream, inbox] = [randomUUID(), new PassThrough({ objectMode: true })]
@@ -55,7 +53,7 @@ export class CommandStreams {
     this.#inboxes.set(stream, inbox)
     try {
       await send({ stream })
-      const outcome = await callAs(caller, {
+      const outcome = await this.#context.callAs(caller, {
         name,
         input: () => this.#readInput(exchange, caller),
         signal,

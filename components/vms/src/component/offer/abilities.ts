@@ -1,5 +1,4 @@
 /** Encodes and decodes the capabilities that nodes advertise as VM hosts and gateways. */
-import type { Releases } from '@mycelium/component'
 import type { ArmTraits, HostAbilities } from '@mycelium/endophyte'
 import type { ServiceDetails } from '@mycelium/spores'
 import * as z from 'zod'
@@ -14,8 +13,8 @@ const DEFINITIONS = ['1', '2', '3', '4', '5', '6', '7', '8', '9', '10', '11', '1
 export const READS_DEFINITIONS: ServiceDetails = { definitions: DEFINITIONS }
 
 /** Returns the details on what this node reads, and whether it may return to its former release. */
-export function readerDetails(releases: Pick<Releases, 'isInTry'> | undefined): ServiceDetails {
-  return { ...READS_DEFINITIONS, ...(releases?.isInTry && { triesRelease: [] }) }
+export function readerDetails(program: { readonly isInTry: boolean } | undefined): ServiceDetails {
+  return { ...READS_DEFINITIONS, ...(program?.isInTry && { triesRelease: [] }) }
 }
 
 /** Returns true if a node reads the definitions that new VMs get (version 2). */

@@ -8,6 +8,7 @@ import {
   type Offer,
   type Providing,
   ReconcileLoop,
+  type WithProgram,
 } from '@mycelium/component'
 import { type HostAbilities, probeQemu, type QemuProbe } from '@mycelium/endophyte'
 import type { GuestImage } from '@mycelium/images'
@@ -34,7 +35,8 @@ const ENABLE_KVM =
 /** The image name shown in progress messages while the probe's guest is downloaded. */
 const TEST_GUEST = 'a test guest'
 
-interface HostingDeps extends Pick<NodeContext, 'clock' | 'logger' | 'workload' | 'releases'> {
+interface HostingDeps
+  extends Pick<NodeContext, 'clock' | 'logger' | 'workload'>, Partial<WithProgram> {
   /** Is called at each poll that finds this machine able to host VMs. */
   readonly measure?: () => Promise<void>
 }
@@ -57,7 +59,7 @@ export interface HostingOfNode {
 }
 
 export function createHosting(
-  context: NodeContext,
+  context: NodeContext & WithProgram,
   { vms }: ConfigOf<VmsShape>,
 ): Providing<Record<never, never>, HostingOfNode> {
   let reporter: LoadReporter | undefined
@@ -148,7 +150,7 @@ export class Hosting implements AsyncDisposable {
     const { files, delays, memory } = this.#reports
     const reports = { ...detailsOfReports(files), ...delays, ...memory }
     const port = this.#portMbit && { portMbit: [`${this.#portMbit}`] }
-    const own = { ...detailsOf(this.abilities), ...readerDetails(this.#deps.releases) }
+    const own = { ...detailsOf(this.abilities), ...readerDetails(this.#deps.program) }
     const tpm = this.#noTpm && { noTpm: [this.#noTpm.slice(0, DETAIL_CHARS_MAX)] }
     const details = { ...own, ...reasons, ...reports, ...port, ...tpm }
     // A demoted node keeps its offer, which the VMs that it still hosts depend on.

@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isAnswering, type NodeContext, NotReadyError } from '@mycelium/component'
+import { isAnswering, NotReadyError, type WithStalls } from '@mycelium/component'
 import type { PeerRequestDeps } from '@mycelium/component/peers'
 import type { BulkChannel, NodeId } from '@mycelium/interface'
 import type { UnixChannels } from '@mycelium/rhizomorph'
@@ -25,8 +25,7 @@ import { SupervisedVm, type SupervisedVmDeps, type SupervisedVmInit } from './su
 /** How long a host process that has not connected yet holds up the start of others. */
 const START_MS_MAX = 5_000
 
-export interface LocalHostsDeps
-  extends SupervisedVmDeps, PeerRequestDeps, Pick<NodeContext, 'recordStall' | 'followStalls'> {
+export interface LocalHostsDeps extends SupervisedVmDeps, PeerRequestDeps, Partial<WithStalls> {
   /** The Unix socket channels on this machine. */
   readonly near: UnixChannels
   /** Asks the daemon of another node for an introduction. */

@@ -4,6 +4,7 @@ import {
   codeOf,
   EXIT_NOT_READY,
   EXIT_OK,
+  HEADLINE_HOOK,
   type MemberStatus,
   NODE_COMMANDS,
   type NodeStatus,
@@ -17,7 +18,7 @@ import {
   renderDuration,
   renderTable,
 } from '@mycelium/component/cli'
-import { exitCodeOf } from '@mycelium/component/host'
+import { exitCodeOf, hookOf } from '@mycelium/component/host'
 import { nodeTypeLabel } from '@mycelium/membership/component'
 import { BUILT_IN, type Composition } from '../../composition.ts'
 import { unreachedLines } from '../../core/unreached.ts'
@@ -44,7 +45,9 @@ export async function showStatus(options: StatusOptions, context: CommandContext
 
 async function fetchHeadlines(options: NodeOptions, context: CommandContext): Promise<string[]> {
   const init = { paths: pathsOf(await findNode(options, context)), signal: context.signal }
-  const rows = BUILT_IN.components.map(async (one) => (await one.headline?.(init)) ?? [])
+  const rows = BUILT_IN.components.map(
+    async (one) => (await hookOf(one, HEADLINE_HOOK)?.(init)) ?? [],
+  )
   return (await Promise.all(rows)).flat().map(renderRow)
 }
 

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import type { NodeContext, Providing } from '@mycelium/component'
+import { DISCOVERY_HOOK, implement, type NodeContext, type Providing } from '@mycelium/component'
 import type { Gossip } from '../../discovery/gossip.ts'
 import { metricsOf, statusOf } from './describe.ts'
 import { GossipReconciler } from './reconciler.ts'
@@ -22,14 +22,16 @@ export async function createGossip(
     handlers: {},
     provides: { gossip },
     start: () => reconciler.start(),
-    discovery: {
-      announce: ({ cores, memoryBytes }) => gossip.announce({ cores, memoryBytes }),
-      nodes: () => reconciler.nodes,
-      voters: () =>
-        gossip.entries
-          .filter(({ node, isHub }) => isHub === true && gossip.stateOf(node) === 'alive')
-          .map(({ node }) => node),
-    },
+    hooks: [
+      implement(DISCOVERY_HOOK, {
+        announce: ({ cores, memoryBytes }) => gossip.announce({ cores, memoryBytes }),
+        nodes: () => reconciler.nodes,
+        voters: () =>
+          gossip.entries
+            .filter(({ node, isHub }) => isHub === true && gossip.stateOf(node) === 'alive')
+            .map(({ node }) => node),
+      }),
+    ],
     status: () => statusOf(gossip),
     metrics: () => metricsOf(gossip),
     [Symbol.asyncDispose]: async () => {

@@ -1,4 +1,10 @@
-import { isReachable, type NodeContext, type RunningComponent } from '@mycelium/component'
+import {
+  implement,
+  isReachable,
+  NAMING_HOOK,
+  type NodeContext,
+  type RunningComponent,
+} from '@mycelium/component'
 import { publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import type { PrimaryState } from '../state/running.ts'
@@ -32,13 +38,15 @@ export async function createNames(
   })
   return {
     start: () => reconciler.start(),
-    naming: {
-      names: () => reconciler.names,
-      shownNames: () => reconciler.shownNames,
-      labels: () => reconciler.labels,
-      lastNameOf: (node, options) => store.lastNameOf(node, options),
-      untilNamed: () => reconciler.until((names) => names.has(membership.node), NAMED_MS_MAX),
-    },
+    hooks: [
+      implement(NAMING_HOOK, {
+        names: () => reconciler.names,
+        shownNames: () => reconciler.shownNames,
+        labels: () => reconciler.labels,
+        lastNameOf: (node, options) => store.lastNameOf(node, options),
+        untilNamed: () => reconciler.until((names) => names.has(membership.node), NAMED_MS_MAX),
+      }),
+    ],
     handlers: handlersOf(context, { store, reconciler, isRevoked }),
     [Symbol.asyncDispose]: async () => {
       served[Symbol.dispose]()

@@ -1,4 +1,10 @@
-import type { MemberPromotion, NodeContext, RunningComponent } from '@mycelium/component'
+import {
+  implement,
+  type MemberPromotion,
+  type NodeContext,
+  PROMOTIONS_HOOK,
+  type RunningComponent,
+} from '@mycelium/component'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { signalOnly } from '@mycelium/interface/arguments'
 import type { PrimaryState } from '../state/running.ts'
@@ -48,10 +54,12 @@ export async function createNodeTypes(
       if (reason === undefined) return []
       return [{ service: SERVICE, details: { promoted: [String(isPromoted)], reason: [reason] } }]
     },
-    promotions: {
-      takesWork: () => promotion.takesWork,
-      all: () => new Map([...publishedIn(context), [self, own()]]),
-    },
+    hooks: [
+      implement(PROMOTIONS_HOOK, {
+        takesWork: () => promotion.takesWork,
+        all: () => new Map([...publishedIn(context), [self, own()]]),
+      }),
+    ],
     status: () => ({ fields: promotion.isLight ? { promotion: promotion.view } : {} }),
     [Symbol.asyncDispose]: async () => {
       rpc[Symbol.dispose]()

@@ -1,4 +1,4 @@
-import type { RunningComponent } from '@mycelium/component'
+import { implement, type RunningComponent, SITES_HOOK } from '@mycelium/component'
 import { RoundTripMeter } from '../../core/sites/round-trip-meter.ts'
 import { type Context, SiteReconciler } from './reconciler.ts'
 import type { SiteConfig } from './settings.ts'
@@ -10,7 +10,7 @@ export async function createSites(context: Context, config: SiteConfig): Promise
   return {
     start: ({ signal }) => reconciler.start(signal),
     handlers: {},
-    sites: () => reconciler.sites,
+    hooks: [implement(SITES_HOOK, () => reconciler.sites)],
     offers: () => reconciler.offers,
     [Symbol.asyncDispose]: () => reconciler[Symbol.asyncDispose](),
   }

@@ -1,4 +1,12 @@
-import type { DrainHooks, Providing, SharedState, ShutdownHook } from '@mycelium/component'
+import {
+  type DrainHooks,
+  implement,
+  type Management,
+  MANAGEMENT_HOOK,
+  type Providing,
+  type SharedState,
+  type ShutdownHook,
+} from '@mycelium/component'
 import type { NetworkId } from '@mycelium/identity'
 import { signalOnly } from '@mycelium/interface/arguments'
 import type { PrimaryStatus } from '../../primary/primary-status.ts'
@@ -103,34 +111,40 @@ export function createState(
       const fields = { primary: primaryStatusOf(status) }
       return { fields, summary: status.message }
     },
-    management: {
-      isSelfSufficient: () => primary.status().isLeader,
-      isVoter: () => {
-        const { members = [] } = primary.status().view ?? {}
-        return members.some(
-          ({ node, role }) => node === context.membership.node && role !== 'learner',
-        )
-      },
-      failure: () => {
-        const { error } = primary.status()
-        return error && describeFailure(error).message
-      },
-      handOff: async (options) => void (await primary.members(signalOnly(options))),
-      announce: (description) => manager.announce(description),
-      offer: (offers) => directory.offer(offers),
-      nodes: () => manager.registry?.nodes ?? [],
-      watch: (...watch) => manager.watch(...watch),
-      hasRecords: async (prefix, options) => {
-        const { items } = await primary.state.range(
-          { prefix },
-          { ...signalOnly(options), limit: 1 },
-        )
-        return items.length > 0
-      },
-    },
+    hooks: [implement(MANAGEMENT_HOOK, managementOf(context, manager, directory))],
     [Symbol.asyncDispose]: async () => {
       await directory[Symbol.asyncDispose]()
       await manager[Symbol.asyncDispose]()
+    },
+  }
+}
+
+function managementOf(
+  context: StateContext,
+  manager: StateManager,
+  directory: ServiceDirectory,
+): Management {
+  const { primary } = manager
+  return {
+    isSelfSufficient: () => primary.status().isLeader,
+    isVoter: () => {
+      const { members = [] } = primary.status().view ?? {}
+      return members.some(
+        ({ node, role }) => node === context.membership.node && role !== 'learner',
+      )
+    },
+    failure: () => {
+      const { error } = primary.status()
+      return error && describeFailure(error).message
+    },
+    handOff: async (options) => void (await primary.members(signalOnly(options))),
+    announce: (description) => manager.announce(description),
+    offer: (offers) => directory.offer(offers),
+    nodes: () => manager.registry?.nodes ?? [],
+    watch: (...watch) => manager.watch(...watch),
+    hasRecords: async (prefix, options) => {
+      const { items } = await primary.state.range({ prefix }, { ...signalOnly(options), limit: 1 })
+      return items.length > 0
     },
   }
 }
