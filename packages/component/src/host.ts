@@ -18,7 +18,7 @@ export { hookOf, type NodeServices, servicesFor } from './host/keyed.ts'
 export { METRICS_TYPE, renderMetrics } from './host/metrics.ts'
 export { LINGER_MS } from './host/reconciler.ts'
 export { secretsComponent } from './secrets/component.ts'
-export { RefusalAudit, type RefusalAuditDeps } from './host/refusal-audit.ts'
+export { RefusalAudit, type RefusalAuditDeps } from './toolkit/refusal-audit.ts'
 export { exitCodeOf, explainWith, messageWithRemedy } from './host/failures.ts'
 export { COMPONENT_PATH } from './admin/routes.ts'
 export {

@@ -6,7 +6,7 @@ import { NotReadyError } from '../errors.ts'
 import type { Paths } from '../machine/paths.ts'
 import { KnownDirectories } from './known-directories.ts'
 import { realPathsOf } from './real-paths.ts'
-import type { RefusalAudit } from './refusal-audit.ts'
+import type { RefusalAudit } from '../toolkit/refusal-audit.ts'
 
 const SETTING = 'allowedDirectories'
 const MOUNTS = '/mnt'

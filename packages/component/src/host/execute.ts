@@ -12,7 +12,7 @@ import type { Actor, ActorOptions, Admission, RemoteCaller } from '../commands/r
 import type { NodeCommand, OwnedCommand } from './checked-command.ts'
 import type { EventFeed } from './event-feed.ts'
 import { namedResult } from './named-result.ts'
-import type { RefusalAudit } from './refusal-audit.ts'
+import type { RefusalAudit } from '../toolkit/refusal-audit.ts'
 
 /** The commands of a node, and where their calls are recorded. */
 export interface Dispatcher {

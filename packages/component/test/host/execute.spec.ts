@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import * as z from 'zod'
 import { defineComponent } from '../../src/contract/component.ts'
 import { ForbiddenError } from '../../src/errors.ts'
-import { CHANGES_BURST, REFUSALS_BURST } from '../../src/host/refusal-audit.ts'
+import { CHANGES_BURST, REFUSALS_BURST } from '../../src/toolkit/refusal-audit.ts'
 import type { RemoteCaller } from '../../src/commands/remote-caller.ts'
 import { createTestNetwork } from '../../src/testing.ts'
 

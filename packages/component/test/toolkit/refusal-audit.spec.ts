@@ -6,7 +6,7 @@ import {
   REFUSALS_BURST,
   REFUSALS_INTERVAL_MS,
   REFUSED_CALLERS_MAX,
-} from '../../src/host/refusal-audit.ts'
+} from '../../src/toolkit/refusal-audit.ts'
 
 const ENTRY = { event: 'command:ring', address: 'afar', reason: 'refused: no' }
 
