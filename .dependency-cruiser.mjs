@@ -75,6 +75,28 @@ const withinPackages = Object.entries(directoryLayers).flatMap(([directory, orde
   ]
 })
 
+/** What the node needs before or without its components, and the files that may import each. */
+const beforeComponents = {
+  // The identity and the audit log.
+  '^components/membership/': [
+    'cli/(?:offline|commands/status-action)',
+    'config/addresses',
+    'daemon/(?:daemon|handlers|node-fabric|view|watch-revocation)',
+  ],
+  // The steps of `up`.
+  '^components/setup/': ['cli/(?:standalone|commands/(?:dev-network|up|up-action))'],
+  // The choice of the program, before it is loaded.
+  '^components/management/src/releases[.]ts$': [
+    'launch',
+    'cli/(?:hand-over|launcher)',
+    'daemon/(?:releases|trial/parent|trial/release)',
+  ],
+  // The faults of the machine, which must show even if no component starts.
+  '^components/management/src/health[.]ts$': ['daemon/(?:daemon|view)'],
+  // The clock that includes suspended time, waitpid(2) and malloc_trim(3).
+  '^packages/ram/': ['daemon/(?:clock|trial/after-try)', 'trim-malloc'],
+}
+
 /** The files that may have cyclic type imports, each with its reason. */
 const circlesOfTypes = [
   // This is one state machine, split by role for readability. Each role's functions work on the
@@ -151,19 +173,22 @@ export default {
     rule(
       'node-names-no-subsystem',
       'The node knows subsystems by the list in components.ts alone.',
-      // The clock that includes suspended time, waitpid(2) and malloc_trim(3) are in `ram`.
-      {
-        path: '^packages/node/src/(?!(?:components|daemon/clock|daemon/trial/after-try|trim-malloc)[.]ts$)',
-      },
+      { path: '^packages/node/src/(?!components[.]ts$)' },
       {
         path: `${TOP}/`,
         pathNot: [
           folders(['node', 'component', 'interface', 'disk', 'identity', 'fabric']),
-          // These run before the components do.
-          folders(['membership', 'setup']),
-          '^components/management/src/(?:health|releases)[.]ts$',
+          ...Object.keys(beforeComponents),
         ],
       },
+    ),
+    ...Object.entries(beforeComponents).map(([path, files]) =>
+      rule(
+        'node-names-no-subsystem',
+        'Only the files in `beforeComponents` may import this.',
+        { path: `^packages/node/src/(?!(?:components|${files.join('|')})[.]ts$)` },
+        { path },
+      ),
     ),
     rule(
       'access-reads-no-records-of-others',
@@ -192,8 +217,7 @@ export default {
     rule(
       'only-node-hosts',
       'Only the node runs components. Their tests use @mycelium/component/testing.',
-      // The node opens the audit log with this file, and the log of refusals belongs to it.
-      { path: `${TOP}/(?!(?:component|node)/|membership/src/node-parts[.]ts$)` },
+      { path: `${TOP}/(?!(?:component|node)/)` },
       { path: '^packages/component/src/host[.]ts$' },
     ),
     rule(

@@ -84,6 +84,12 @@ const breakages: Readonly<Record<string, readonly Breakage[]>> = {
       'node-names-no-subsystem',
     ],
     [
+      'node imports the identity elsewhere',
+      'packages/node/src/broken-identity.ts',
+      append("import '@mycelium/membership'"),
+      /node-names-no-subsystem.*broken-identity/,
+    ],
+    [
       'page imports VMs',
       'components/page/src/broken.ts',
       append("import '@mycelium/vms'"),

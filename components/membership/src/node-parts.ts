@@ -5,10 +5,10 @@ import {
   type OfflineContext,
   type Paths,
   readStateFile,
+  RefusalAudit,
   writeStateFile,
 } from '@mycelium/component'
 import { withPassphrase } from '@mycelium/component/cli'
-import { RefusalAudit } from '@mycelium/component/host'
 import { createSystemClock, createSystemRandom } from '@mycelium/fabric'
 import {
   type AuditEntry,

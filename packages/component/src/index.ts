@@ -213,6 +213,7 @@ export {
   type ReconcileLoopDeps,
   type ReconcileLoopInit,
 } from './toolkit/reconcile-loop.ts'
+export { RefusalAudit, type RefusalAuditDeps } from './toolkit/refusal-audit.ts'
 export { relay, type RelayInit } from './toolkit/relay.ts'
 export type {
   CommandOutline,
