@@ -130,7 +130,7 @@ export type { SecurityMonitor, SecurityMonitorDeps } from './security-monitor.ts
 export type { IdentityStore, RecordName } from './store.ts'
 export { formatAuditHead, parseAuditHead, readAudit, verifyAudit } from './verify-audit.ts'
 export type { AuditVerdict, VerifyAuditInit } from './verify-audit.ts'
-export { createMembership, mandatedOf, nodeTypesOf, recoveryOf } from './membership.ts'
+export { createMembership, isRevoked, mandatedOf, nodeTypesOf, recoveryOf } from './membership.ts'
 export type { NodeTypes, TypeChange } from './node-types.ts'
 export type { Recovery } from './recovery.ts'
 export type {

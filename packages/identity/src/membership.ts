@@ -1,6 +1,7 @@
 import { type Closable } from '@mycelium/interface'
 import { checkFactory } from '@mycelium/interface/arguments'
 import { createSystemClock, createSystemRandom } from '@mycelium/interface/system'
+import { publicKeyOf } from './core/ids.ts'
 import { createCrypto } from './crypto.ts'
 import { createMandated, type Mandated } from './mandated.ts'
 import { MemberNode } from './member-node.ts'
@@ -43,6 +44,15 @@ export function nodeTypesOf(membership: Membership): NodeTypes {
 /** Returns the ways back into the network for a member that was off for a long time. */
 export function recoveryOf(membership: Membership): Recovery {
   return nodeOf(membership).recovery
+}
+
+/**
+ * Returns true if this member knows that a node is revoked for good.
+ *
+ * @throws {NodeIdError} `ERR_IDENTITY_NODE_ID`
+ */
+export function isRevoked({ state }: Pick<Membership, 'state'>, node: string): boolean {
+  return state?.isNodeRevoked(publicKeyOf(node)) === true
 }
 
 export function nodeOf(membership: Membership): MemberNode {

@@ -3,7 +3,7 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { codeOf, ConflictError, readStateFile } from '@mycelium/component'
 import { PROJECTS_PREFIX } from '@mycelium/compose/component'
-import { publicKeyOf } from '@mycelium/identity'
+import { isRevoked } from '@mycelium/identity'
 import { signalOnly } from '@mycelium/interface/arguments'
 import { VMS_PREFIX } from '@mycelium/lan/core'
 import { PROCESSES_PREFIX } from '@mycelium/processes/component'
@@ -56,8 +56,8 @@ export async function beginRecovery(context: Context, job: Job): Promise<void> {
   // A machine that has survived must not join in, since it would delete what is no longer listed.
   const { node: self, network } = membership.status()
   for (const node of new Set([...members, ...(network?.authorities ?? [])])) {
-    const isRevoked = membership.state?.isNodeRevoked(publicKeyOf(node)) === true
-    if (node !== self && !isRevoked) await call('revoke', { node, reason: 'removed' }, job)
+    if (node !== self && !isRevoked(membership, node))
+      await call('revoke', { node, reason: 'removed' }, job)
   }
   const paused = (now?: Target): Target => ({
     ...newTarget(context, opened, now),

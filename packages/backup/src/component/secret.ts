@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type SecretDeps, SharedSecret } from '@mycelium/component/records'
-import { publicKeyOf } from '@mycelium/identity'
+import { isRevoked } from '@mycelium/identity'
 import { BACKUPS_PREFIX, IDENTITIES_PREFIX } from './constants.ts'
 import type { SavedIdentity, Target } from './store.ts'
 
@@ -52,7 +52,7 @@ export const IDENTITY_SECRET: SharedSecret<SavedIdentity> = new SharedSecret({
       fix:
         'once the backups have a new repository or are off, run mycelium node replace-key on ' +
         'NAME, or revoke it if it is gone. Until then, a thief can connect as that node',
-      isIn: ({ node }, { state }) => state?.isNodeRevoked(publicKeyOf(node)) !== true,
+      isIn: ({ node }, membership) => !isRevoked(membership, node),
       mustBeReplaced: true,
     },
   },

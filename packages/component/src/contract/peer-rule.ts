@@ -1,4 +1,4 @@
-import { publicKeyOf } from '@mycelium/identity'
+import { isRevoked } from '@mycelium/identity'
 import type { MessageTransport, NodeId } from '@mycelium/interface'
 import { ForbiddenError } from '../errors.ts'
 import type { NodeContext } from './node-context.ts'
@@ -42,7 +42,7 @@ export interface TransportDeps {
 export type PeerDeps = Pick<NodeContext, 'membership' | 'audit' | 'auditRefusal'>
 
 export function isAllowed({ membership }: PeerDeps, callers: Callers, node: NodeId): boolean {
-  if (membership.state?.isNodeRevoked(publicKeyOf(node))) return false
+  if (isRevoked(membership, node)) return false
   return callers === 'members' || membership.status().network?.authorities.includes(node) === true
 }
 

@@ -2,7 +2,7 @@
  * A secret in a signed JSON record. It is sealed for each node that may use it, and the record
  * remembers who has had it. The daemons of full nodes keep both up to date.
  */
-import { type Membership, publicKeyOf } from '@mycelium/identity'
+import { isRevoked, type Membership, publicKeyOf } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import type { KnownSecret } from '../core/known-secrets.ts'
 import {
@@ -260,10 +260,6 @@ export class SharedSecret<Entry extends object = object> {
 
 function areEqual(one: Buffer, other: Buffer): boolean {
   return one.equals(other)
-}
-
-function isRevoked({ state }: Membership, node: string): boolean {
-  return state?.isNodeRevoked(publicKeyOf(node)) === true
 }
 
 function isOut(membership: Membership, node: string): boolean {

@@ -2,7 +2,7 @@
  * A shared key is a secret in a record of the shared state, sealed once for each node that may use
  * it. Any holder can seal it for a node that joins later.
  */
-import { type Membership, openSealed, publicKeyOf, sealForNode } from '@mycelium/identity'
+import { isRevoked, type Membership, openSealed, sealForNode } from '@mycelium/identity'
 import { NotReadyError } from '../errors.ts'
 
 /** The sealed copies of a shared key in base64, by the id of the node that can open each. */
@@ -29,9 +29,7 @@ export function keyHolders(
 /** Returns the {@link keyHolders} of a key that all full nodes should have. */
 export function fullNodeHolders(membership: Membership, copies: SealedCopies): string[] {
   const { authorities = [] } = membership.status().network ?? {}
-  const isRevoked = (node: string): boolean =>
-    membership.state?.isNodeRevoked(publicKeyOf(node)) === true
-  return keyHolders(copies, authorities, isRevoked)
+  return keyHolders(copies, authorities, (node) => isRevoked(membership, node))
 }
 
 /** Returns copies of `secret` for exactly these holders. Copies that exist are kept as they are. */

@@ -28,7 +28,11 @@ it('the host finds the nine slots of a component of 0.2.0', async () => {
   const slots = {
     management: { watch: () => {}, hasRecords: async () => true },
     ...{ naming: { is: 'naming' }, discovery: { is: 'discovery' }, judge: { is: 'judge' } },
-    ...{ promotions: { is: 'promotions' }, maintenance: { is: 'drains' }, tracer: { is: 'tracer' } },
+    ...{
+      promotions: { is: 'promotions' },
+      maintenance: { is: 'drains' },
+      tracer: { is: 'tracer' },
+    },
   }
   const declared = { isJudge: true, isSupplier: true, records: 'kv/' }
   // That release left the name `hooks` to the component.

@@ -1,7 +1,7 @@
 /** The requests from agents to servers, which alone write the roster and hold the secrets. */
 import { ConflictError, NotReadyError } from '@mycelium/component'
 import { type PeerDeclaration, PeerRequest } from '@mycelium/component/peers'
-import { publicKeyOf } from '@mycelium/identity'
+import { isRevoked } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { messageOf } from '@mycelium/interface/errors'
 import * as z from 'zod'
@@ -132,9 +132,8 @@ export class PeerRpc {
 
   /** Removes those of the machines from the roster whose members are revoked. */
   async removeRevoked(machines: readonly Machine[], signal: AbortSignal): Promise<void> {
-    const { state } = this.#context.membership
     for (const { node } of machines)
-      if (state?.isNodeRevoked(publicKeyOf(node))) await this.removeMachine(node, signal)
+      if (isRevoked(this.#context.membership, node)) await this.removeMachine(node, signal)
   }
 
   async #list(

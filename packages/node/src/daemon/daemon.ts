@@ -30,7 +30,7 @@ import {
   startAdminServer,
 } from '@mycelium/component/host'
 import { type Fabric, type FabricTransport, measureCapabilities } from '@mycelium/fabric'
-import { publicKeyOf, recoveryOf } from '@mycelium/identity'
+import { isRevoked, recoveryOf } from '@mycelium/identity'
 import type { Clock, NodeId } from '@mycelium/interface'
 import {
   DiskWatch,
@@ -419,7 +419,7 @@ class RunningNode implements AsyncDisposable, ViewedNode {
       // A leaving node is waiting for the response. The membership disconnects it afterwards.
       if (node === undefined || node === membership.node || reason === 'left') return
       // A node that has lost only its certificate may rejoin, so it must not be blocked.
-      if (membership.state?.isNodeRevoked(publicKeyOf(node))) fabric.drop(node, 'revoked')
+      if (isRevoked(membership, node)) fabric.drop(node, 'revoked')
     })
     membership.addEventListener('member:refused', ({ detail: { reason } }) => {
       this.refusals.set(reason, (this.refusals.get(reason) ?? 0) + 1)

@@ -1,5 +1,5 @@
 import type { NodeContext, SharedState } from '@mycelium/component'
-import { publicKeyOf } from '@mycelium/identity'
+import { isRevoked } from '@mycelium/identity'
 import type { MonotonicMs, NodeId } from '@mycelium/interface'
 import { GATEWAY_SERVICE } from '../../constants.ts'
 import { type NodeList, ROSTER_NODES_MAX, rosterNews } from '../../core/edge-roster.ts'
@@ -67,7 +67,10 @@ export class RosterReporter {
   report(): void {
     const list = this.#roster && this.#ownList()
     if (list === undefined || this.#roster === undefined) return
-    const roster = rosterNews(this.#roster, { ...list, isRevoked: (one) => this.#isRevoked(one) })
+    const roster = rosterNews(this.#roster, {
+      ...list,
+      isRevoked: (one) => isRevoked(this.#deps.membership, one),
+    })
     if (roster) this.#tell({ roster })
     const text = JSON.stringify(list)
     if (text === this.#told || !this.#isSettled) return
@@ -85,15 +88,13 @@ export class RosterReporter {
     if (!network?.isAuthority) return undefined
     for (const { node } of directory.offersOf(GATEWAY_SERVICE)) this.#gateways.add(node)
     const listOf = (nodes: Iterable<NodeId>): NodeId[] =>
-      [...new Set(nodes)].filter((node) => !this.#isRevoked(node)).slice(-ROSTER_NODES_MAX)
+      [...new Set(nodes)]
+        .filter((node) => !isRevoked(this.#deps.membership, node))
+        .slice(-ROSTER_NODES_MAX)
     return {
       fullNodes: listOf(network.authorities),
       members: listOf([...this.#proven, ...members.map(({ node }) => node)]),
       gateways: listOf(this.#gateways),
     }
-  }
-
-  #isRevoked(node: NodeId): boolean {
-    return this.#deps.membership.state?.isNodeRevoked(publicKeyOf(node)) === true
   }
 }

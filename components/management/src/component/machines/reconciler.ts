@@ -6,7 +6,7 @@ import {
   ReconcileLoop,
   withRemedy,
 } from '@mycelium/component'
-import { publicKeyOf } from '@mycelium/identity'
+import { isRevoked } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { type DrainFinding, nextReboot, stepDrain, stepReboot } from '../../core/drain-steps.ts'
 import { type Drain, drainIn, type Reboot, type TurnRecord } from '../../core/turn.ts'
@@ -76,12 +76,10 @@ export class Manager {
 
   #isDue({ node, phase }: Drain): boolean {
     return (
-      phase !== 'drained' || isReachable(this.#context, node as NodeId) || this.#isRevoked(node)
+      phase !== 'drained' ||
+      isReachable(this.#context, node as NodeId) ||
+      isRevoked(this.#context.membership, node)
     )
-  }
-
-  #isRevoked(node: string): boolean {
-    return this.#context.membership.state?.isNodeRevoked(publicKeyOf(node)) === true
   }
 
   async #advance(node: string, options: AbortOptions): Promise<void> {
@@ -99,7 +97,7 @@ export class Manager {
     if (!(await this.#commit(record, step.record, options))) return
     const after = drainIn(step.record, node)
     const state = after ? describeDrain(after) : 'in service'
-    if (after?.phase !== drain.phase && !this.#isRevoked(node))
+    if (after?.phase !== drain.phase && !isRevoked(this.#context.membership, node))
       logger.log('info', 'a drain has advanced', { node, state })
     this.#failures.delete(node)
     try {
@@ -120,7 +118,7 @@ export class Manager {
     { signal }: AbortOptions,
     find: () => Promise<Found>,
   ): Promise<Found | Extract<DrainFinding, { type: 'revoked' | 'failed' }>> {
-    if (this.#isRevoked(node)) return { type: 'revoked' }
+    if (isRevoked(this.#context.membership, node)) return { type: 'revoked' }
     try {
       return await find()
     } catch (error) {

@@ -1,6 +1,6 @@
 /** Lets the components take over what this node had under its former id. */
 import { withRemedy } from '@mycelium/component'
-import { publicKeyOf } from '@mycelium/identity'
+import { isRevoked } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { unlessAborted, within } from '@mycelium/interface/system'
 import type { Context } from './context.ts'
@@ -20,5 +20,5 @@ export async function inheritFrom(
   ).catch((error: unknown) => [`another attempt, because ${withRemedy(error)}`])
   signal.throwIfAborted()
   // A user who cannot wait revokes the former id by hand.
-  return membership.state?.isNodeRevoked(publicKeyOf(former)) ? undefined : waits?.[0]
+  return isRevoked(membership, former) ? undefined : waits?.[0]
 }

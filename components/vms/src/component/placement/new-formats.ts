@@ -1,5 +1,5 @@
 import { isReachable, mayWriteFormat, type NodeContext, NotReadyError } from '@mycelium/component'
-import { publicKeyOf } from '@mycelium/identity'
+import { isRevoked } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { lanMacOf } from '@mycelium/lan'
 import type { PrimaryState } from '@mycelium/spores/component'
@@ -55,8 +55,7 @@ export class NewFormats {
   isReadForGood(vm: Nodes, version: VmDefinition['version']): boolean {
     const deps = this.#deps
     const { membership } = deps
-    const isGone = (node: NodeId): boolean =>
-      membership.state?.isNodeRevoked(publicKeyOf(node)) === true
+    const isGone = (node: NodeId): boolean => isRevoked(membership, node)
     const isHere = (node: NodeId): boolean => node === membership.node || isReachable(deps, node)
     return (
       this.#placement.isReadByAll(version, { forGood: true }) &&

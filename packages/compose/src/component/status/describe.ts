@@ -1,6 +1,6 @@
 /** Describes the status of projects, as data and as text. */
 import { withoutUser } from '../../core/git/address.ts'
-import { publicKeyOf } from '@mycelium/identity'
+import { isRevoked } from '@mycelium/identity'
 import { toDo } from '@mycelium/interface/errors'
 import { pause, within } from '@mycelium/interface/system'
 import {
@@ -195,7 +195,7 @@ function emptyStandbysOf(
   return hosts
     .filter((node) => node !== active)
     .map((node) => {
-      if (membership.state?.isNodeRevoked(publicKeyOf(node))) return { node, obstacle: REMOVED }
+      if (isRevoked(membership, node)) return { node, obstacle: REMOVED }
       const why = unable.find((one) => one.node === node)?.why
       return {
         node,

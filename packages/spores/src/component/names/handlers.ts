@@ -2,6 +2,7 @@
 import {
   ConflictError,
   type InputOf,
+  isFullNode,
   type NodeContext,
   NotReadyError,
   type RunningComponent,
@@ -22,8 +23,8 @@ interface Parts {
   readonly isRevoked: (node: string) => boolean
 }
 
-export function checkAuthority({ membership }: NodeContext): void {
-  if (membership.status().network?.isAuthority === true) return
+export function checkAuthority(context: NodeContext): void {
+  if (isFullNode(context)) return
   throw new NotReadyError('only an authority can name or label a node', {
     fix: 'run this on a full node',
   })

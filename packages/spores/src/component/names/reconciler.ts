@@ -1,5 +1,5 @@
 import { hostname } from 'node:os'
-import { type NodeContext, ReconcileLoop } from '@mycelium/component'
+import { isFullNode, type NodeContext, ReconcileLoop } from '@mycelium/component'
 import { FORMER, type NodeLabels, type NodeNames } from '@mycelium/component/core'
 import type { PeerRequestDeps } from '@mycelium/component/peers'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
@@ -164,8 +164,8 @@ export class NameReconciler implements AsyncDisposable {
   }
 
   async #releaseRevoked(options: AbortOptions): Promise<void> {
-    const { store, membership, isRevoked } = this.#deps
-    if (membership.status().network?.isAuthority !== true) return
+    const { store, isRevoked } = this.#deps
+    if (!isFullNode(this.#deps)) return
     for (const node of store.followed.keys())
       if (isRevoked(node)) await store.release(node, options)
     for (const node of this.#left) {

@@ -5,8 +5,7 @@ import {
   type NodeContext,
   type RunningComponent,
 } from '@mycelium/component'
-import { publicKeyOf } from '@mycelium/identity'
-import type { NodeId } from '@mycelium/interface'
+import { isRevoked } from '@mycelium/identity'
 import type { PrimaryState } from '../state/running.ts'
 import { CachedNames } from './cached-names.ts'
 import type { NAME_COMMANDS } from './commands.ts'
@@ -20,12 +19,11 @@ export async function createNames(
   { nodeName: configuredName }: { readonly nodeName: string },
 ): Promise<RunningComponent<typeof NAME_COMMANDS>> {
   const { membership, folder, network } = context
-  const isRevoked = (node: string): boolean =>
-    membership.state?.isNodeRevoked(publicKeyOf(node as NodeId)) === true
-  const store = new NameStore({ ...context, isRevoked })
+  const revocations = { isRevoked: (node: string) => isRevoked(membership, node) }
+  const store = new NameStore({ ...context, ...revocations })
   const cache = new CachedNames({ folder, network })
   await cache.open()
-  const parts = { store, cache, isRevoked, configuredName }
+  const parts = { store, cache, ...revocations, configuredName }
   const reconciler = new NameReconciler({
     ...context,
     ...parts,
@@ -47,7 +45,7 @@ export async function createNames(
         untilNamed: () => reconciler.until((names) => names.has(membership.node), NAMED_MS_MAX),
       }),
     ],
-    handlers: handlersOf(context, { store, reconciler, isRevoked }),
+    handlers: handlersOf(context, { store, reconciler, ...revocations }),
     [Symbol.asyncDispose]: async () => {
       served[Symbol.dispose]()
       await reconciler[Symbol.asyncDispose]()

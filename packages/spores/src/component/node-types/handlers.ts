@@ -2,6 +2,7 @@
 import {
   ConflictError,
   type InputOf,
+  isFullNode,
   type NodeContext,
   NotReadyError,
   UsageError,
@@ -27,7 +28,7 @@ export async function promoteOther(
   { node, type }: { readonly node: NodeId; readonly type: 'promote' | 'demote' | 'auto' },
   options: AbortOptions,
 ): Promise<PromotionView> {
-  if (deps.membership.status().network?.isAuthority !== true) throw new NotAuthorityError()
+  if (!isFullNode(deps)) throw new NotAuthorityError()
   checkKnown(deps, node)
   const { promotion } = await deps.rpc.ask(node, { type }, options)
   if (promotion === undefined) throw new ConflictError(`${node} did not report its promotion`)

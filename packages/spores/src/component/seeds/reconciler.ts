@@ -1,5 +1,5 @@
 import type { ComponentStatus, Finding, NodeContext } from '@mycelium/component'
-import { publicKeyOf, recoveryOf } from '@mycelium/identity'
+import { isRevoked, recoveryOf } from '@mycelium/identity'
 import type { NodeId, Place } from '@mycelium/interface'
 import type { SeedState } from '../../core/discovery/seed-plan.ts'
 import { KeyFiles } from '../../discovery/key-files.ts'
@@ -66,7 +66,7 @@ export class SeedReconciler implements AsyncDisposable {
   #createLoop(place: Place, url: string): SeedLoop {
     const { clock, logger, signer, gossip, network, membership } = this.#context
     const deps = { place, clock, signer }
-    const init = { network, isRevoked: (node: NodeId) => this.#isRevoked(node) }
+    const init = { network, isRevoked: (node: NodeId) => isRevoked(this.#context.membership, node) }
     const recovery = recoveryOf(membership)
     const recipients = (): NodeId[] => this.#recipients()
     const isAuthority = (node: NodeId): boolean =>
@@ -86,7 +86,10 @@ export class SeedReconciler implements AsyncDisposable {
     const { membership, members } = this.#context
     const states = new Map(members().map(({ node, state }) => [node as NodeId, state]))
     const known = [...states.keys(), ...(membership.status().network?.authorities ?? [])]
-    return known.filter((node) => (states.get(node) ?? 'away') === 'away' && !this.#isRevoked(node))
+    return known.filter(
+      (node) =>
+        (states.get(node) ?? 'away') === 'away' && !isRevoked(this.#context.membership, node),
+    )
   }
 
   /**
@@ -104,9 +107,5 @@ export class SeedReconciler implements AsyncDisposable {
   #state(): SeedState | undefined {
     const { view } = this.#context.primary.status()
     return view && { group: view.group, revision: String(view.revision) }
-  }
-
-  #isRevoked(node: NodeId): boolean {
-    return this.#context.membership.state?.isNodeRevoked(publicKeyOf(node)) === true
   }
 }

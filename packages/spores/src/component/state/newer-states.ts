@@ -1,6 +1,6 @@
 /** Compares a state that is about to be restored with what the replicas wrote in seed files. */
 import type { OfflineContext } from '@mycelium/component'
-import { NotMemberError, publicKeyOf } from '@mycelium/identity'
+import { isRevoked, NotMemberError } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { isNewerState } from '../../core/discovery/state-position.ts'
 import { PrimaryState } from '../../core/state/primary-state.ts'
@@ -28,12 +28,9 @@ export async function findNewerStates(
   const deps = { membership, paths, seed, logger, network: network.id, directories: undefined }
   await using places = new KeptPlaces(deps)
   await places.open()
-  const isRevoked = (node: NodeId): boolean =>
-    membership.state?.isNodeRevoked(publicKeyOf(node)) === true
+  const init = { network: network.id, isRevoked: (node: NodeId) => isRevoked(membership, node) }
   const readings = await Promise.allSettled(
-    places.usable.map(({ place }) =>
-      new SeedReader({ place }, { network: network.id, isRevoked }).read(network.authorities),
-    ),
+    places.usable.map(({ place }) => new SeedReader({ place }, init).read(network.authorities)),
   )
   const files = readings.flatMap((one) => (one.status === 'fulfilled' ? one.value.files : []))
   const newer = new Map<NodeId, NewerState>()

@@ -1,5 +1,5 @@
 import { directoriesOf, isDrained, type NodeContext } from '@mycelium/component'
-import { authorityIdsOf, createCrypto, type NetworkId, publicKeyOf } from '@mycelium/identity'
+import { authorityIdsOf, createCrypto, isRevoked, type NetworkId } from '@mycelium/identity'
 import type { NodeId } from '@mycelium/interface'
 import { Mirror, type MirrorInit } from '@mycelium/interface/mirror'
 import { NODES_PREFIX, SERVICES_PREFIX } from '../../constants.ts'
@@ -59,8 +59,6 @@ export class StateManager implements AsyncDisposable {
     const crypto = createCrypto()
     const places = () => this.keptPlaces.usable
     const leavesVoteFree = (): boolean => deps.workload?.shutdownPhase?.() === 'flush'
-    const isRevoked = (node: NodeId): boolean =>
-      node === membership.node ? this.isRevoked() : this.#isRevoked(node)
     this.primary = createPrimary(
       {
         clock,
@@ -80,7 +78,8 @@ export class StateManager implements AsyncDisposable {
           network: network.id,
           places,
           leavesVoteFree,
-          isRevoked,
+          isRevoked: (node) =>
+            node === membership.node ? this.isRevoked() : isRevoked(membership, node),
         },
         policy: createWritePolicy({
           crypto,
@@ -123,7 +122,7 @@ export class StateManager implements AsyncDisposable {
             if (node === membership.node || record === undefined) return
             // The record predates the node's knowledge of its revocation, or a restore brought it
             // back.
-            if (this.#isRevoked(node)) return this.#removal?.reconcile()
+            if (isRevoked(membership, node)) return this.#removal?.reconcile()
             fabric.learn(node, record.addresses)
           },
         },
@@ -200,7 +199,7 @@ export class StateManager implements AsyncDisposable {
       { clock, logger },
       {
         mayRemove: () => membership.status().network?.isAuthority === true,
-        isRevoked: (node) => this.#isRevoked(node),
+        isRevoked: (node) => isRevoked(membership, node),
         records: () => [
           ...registry.nodes.map(({ node }) => ({ node, key: `${NODES_PREFIX}${node}` })),
           ...registry.services().map(({ service, node, name }) => {
@@ -217,10 +216,6 @@ export class StateManager implements AsyncDisposable {
         removeMember: (node, signal) => primary.changeMembers({ type: 'remove', node }, { signal }),
       },
     )
-  }
-
-  #isRevoked(node: NodeId): boolean {
-    return this.#deps.membership.state?.isNodeRevoked(publicKeyOf(node)) === true
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

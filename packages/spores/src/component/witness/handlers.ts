@@ -1,6 +1,6 @@
 /** Adds, removes and updates witness records in the shared state. */
 import { ConflictError, type InputOf, isFullNode, UsageError } from '@mycelium/component'
-import { publicKeyOf } from '@mycelium/identity'
+import { isRevoked } from '@mycelium/identity'
 import { type AbortOptions, KeyValueDeniedError, type NodeId } from '@mycelium/interface'
 import { openPlace, type PlaceLogin } from '@mycelium/places'
 import type { PrimaryStatus } from '../../primary/primary-status.ts'
@@ -132,7 +132,7 @@ function replicasIn({ membership }: WitnessContext, view: PrimaryStatus['view'])
     })
     .sort((one, other) => one.rank - other.rank)
     .map(({ node }) => node)
-  return [...new Set(nodes)].filter((node) => !membership.state?.isNodeRevoked(publicKeyOf(node)))
+  return [...new Set(nodes)].filter((node) => !isRevoked(membership, node))
 }
 
 async function loginOf({ url, user, password }: AddInput): Promise<PlaceLogin | undefined> {
