@@ -53,7 +53,7 @@ it('a revoked node stops its components, starts none again, and takes no work', 
   }
 })
 
-it('the request of a revoked node reaches no handler, even over a link that is still open', async () => {
+it('the request of a revoked node is refused, even over a link that is still open', async () => {
   const { network, one, two } = await open()
   const spec = { name: 'ping', summary: 'ping', request: z.null(), response: z.null() }
   const ping = new PeerRequest({ ...spec, callers: 'members' })
