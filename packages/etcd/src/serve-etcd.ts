@@ -107,7 +107,7 @@ export async function serveEtcd(deps: EtcdDeps, init: EtcdInit): Promise<EtcdSer
   await once(server.listen(port, host), 'listening')
   server.on('error', () => {}) // one connection could not be accepted; its client retries
   const close = async (): Promise<void> => {
-    const closed = new Promise((resolve) => server.close(resolve))
+    const closed = server[Symbol.asyncDispose]()
     for (const socket of [...clients.keys(), ...sockets]) socket.destroy()
     await closed
   }

@@ -5,6 +5,7 @@
  */
 import type { Bytes } from './base.ts'
 
+export { FieldReader, STRICT_CBOR } from './field-reader.ts'
 export { type FrameFormat, FrameSplitter } from './frame-splitter.ts'
 
 export function viewOf(bytes: Uint8Array): DataView {

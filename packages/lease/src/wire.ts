@@ -4,7 +4,7 @@
  * allocated. Encoding is deterministic. On a byte stream each frame has a u32 big-endian length
  * prefix; other transports delimit frames themselves.
  */
-import { FrameSplitter } from '@mycelium/interface/bytes'
+import { FieldReader, FrameSplitter, STRICT_CBOR } from '@mycelium/interface/bytes'
 import { decode, encode } from 'cborg'
 import type { LeaseView, NodeId } from '@mycelium/interface'
 import {
@@ -193,9 +193,7 @@ function encodeMap(fields: object): Uint8Array {
 }
 
 /** Reads and checks the fields of one CBOR map, each once. */
-class LeaseFields {
-  readonly #fields: Map<string, unknown>
-
+class LeaseFields extends FieldReader {
   /** @throws {LeaseFrameError} `body` is too long, or not exactly one CBOR map */
   constructor(body: Uint8Array, bytesMax: number) {
     if (body.length > bytesMax) {
@@ -203,29 +201,15 @@ class LeaseFields {
     }
     let value: unknown
     try {
-      value = decode(body, {
-        useMaps: true,
-        strict: true,
-        allowIndefinite: false,
-        allowUndefined: false,
-        allowInfinity: false,
-        allowNaN: false,
-        rejectDuplicateMapKeys: true,
-        tags: {},
-      })
+      value = decode(body, STRICT_CBOR)
     } catch (cause) {
       throw new LeaseFrameError('not strict CBOR', { cause })
     }
-    if (!(value instanceof Map)) throw new LeaseFrameError('not a map')
-    this.#fields = value as Map<string, unknown>
-  }
-
-  has(key: string): boolean {
-    return this.#fields.has(key)
+    super(value, LeaseFrameError)
   }
 
   text(key: string, bytesMax: number): string {
-    const value = this.#take(key)
+    const value = this.take(key)
     if (typeof value !== 'string' || value === '' || utf8Bytes(value) > bytesMax) {
       throw new LeaseFrameError(`${key} must be a text of 1 to ${bytesMax} bytes`)
     }
@@ -241,24 +225,16 @@ class LeaseFields {
   }
 
   bytes(key: string, lengthMin: number, lengthMax: number): Uint8Array {
-    const value = this.#take(key)
+    const value = this.take(key)
     if (!(value instanceof Uint8Array) || value.length < lengthMin || value.length > lengthMax) {
       throw new LeaseFrameError(`${key} must be ${lengthMin} to ${lengthMax} bytes`)
     }
     return value // a copy, not a view of the receive buffer
   }
 
-  integer(key: string, min: number, max: number): number {
-    const value = this.#take(key)
-    if (typeof value !== 'number' || !Number.isInteger(value) || value < min || value > max) {
-      throw new LeaseFrameError(`${key} must be an integer from ${min} to ${max}`)
-    }
-    return value
-  }
-
   /** Reads an unsigned 64-bit integer. The decoder returns small ones as numbers. */
   big(key: string): bigint {
-    const value = this.#take(key)
+    const value = this.take(key)
     const isInteger = typeof value === 'bigint' || Number.isSafeInteger(value)
     const big = isInteger ? BigInt(value as bigint | number) : -1n
     if (big < 0n) throw new LeaseFrameError(`${key} must be an unsigned integer`)
@@ -266,21 +242,15 @@ class LeaseFields {
   }
 
   boolean(key: string): boolean {
-    const value = this.#take(key)
+    const value = this.take(key)
     if (typeof value !== 'boolean') throw new LeaseFrameError(`${key} must be a boolean`)
     return value
   }
 
   /** @throws {LeaseFrameError} a field was not read */
   end(): void {
-    const [key] = this.#fields.keys()
+    const [key] = this.unread.keys()
     if (key !== undefined) throw new LeaseFrameError(`unknown field ${JSON.stringify(key)}`)
-  }
-
-  #take(key: string): unknown {
-    const value = this.#fields.get(key)
-    this.#fields.delete(key)
-    return value
   }
 }
 

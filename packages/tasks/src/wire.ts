@@ -3,6 +3,7 @@
  * no indefinite lengths, no tags, no duplicate or unknown keys, and every length is bounded.
  * Encoding is deterministic.
  */
+import { FieldReader, STRICT_CBOR } from '@mycelium/interface/bytes'
 import { decode, encode } from 'cborg'
 import {
   CAPABILITIES_MAX,
@@ -168,18 +169,14 @@ function readRequesterFrame(map: TaskFields): RequesterFrame {
 }
 
 /** Reads and validates the fields of one CBOR map, each once. */
-export class TaskFields {
-  readonly #fields: Map<string, unknown>
-
+export class TaskFields extends FieldReader {
   /** @throws {TaskFrameError} not exactly one CBOR map */
   constructor(value: unknown) {
-    const map = value instanceof Uint8Array ? decodeStrictly(value) : value
-    if (!(map instanceof Map)) throw new TaskFrameError('not a map')
-    this.#fields = map as Map<string, unknown>
+    super(value instanceof Uint8Array ? decodeStrictly(value) : value, TaskFrameError)
   }
 
   text(key: string, bytesMax: number): string {
-    return checkText(key, this.#take(key), bytesMax)
+    return checkText(key, this.take(key), bytesMax)
   }
 
   /** Reads a SHA-256 in lower-case hex. */
@@ -190,23 +187,15 @@ export class TaskFields {
   }
 
   bytes(key: string, lengthMax: number): Uint8Array {
-    const value = this.#take(key)
+    const value = this.take(key)
     if (!(value instanceof Uint8Array) || value.length > lengthMax) {
       throw new TaskFrameError(`${key} must be at most ${lengthMax} bytes`)
     }
     return value
   }
 
-  integer(key: string, min: number, max: number = Number.MAX_SAFE_INTEGER): number {
-    const value = this.#take(key)
-    if (typeof value !== 'number' || !Number.isInteger(value) || value < min || value > max) {
-      throw new TaskFrameError(`${key} must be an integer from ${min} to ${max}`)
-    }
-    return value
-  }
-
   map(key: string): TaskFields {
-    const value = this.#take(key)
+    const value = this.take(key)
     return new TaskFields(value instanceof Map ? value : undefined)
   }
 
@@ -215,7 +204,7 @@ export class TaskFields {
   }
 
   list(key: string, lengthMax: number): readonly unknown[] {
-    const value = this.#take(key)
+    const value = this.take(key)
     if (!Array.isArray(value) || value.length > lengthMax) {
       throw new TaskFrameError(`${key} must be a list of at most ${lengthMax}`)
     }
@@ -224,28 +213,13 @@ export class TaskFields {
 
   /** @throws {TaskFrameError} the map has a field that was not read */
   end(): void {
-    if (this.#fields.size > 0) throw new TaskFrameError('it has an unknown field')
-  }
-
-  #take(key: string): unknown {
-    const value = this.#fields.get(key)
-    this.#fields.delete(key)
-    return value
+    if (this.unread.size > 0) throw new TaskFrameError('it has an unknown field')
   }
 }
 
 function decodeStrictly(body: Uint8Array): unknown {
   try {
-    return decode(body, {
-      useMaps: true,
-      strict: true,
-      allowIndefinite: false,
-      allowUndefined: false,
-      allowInfinity: false,
-      allowNaN: false,
-      rejectDuplicateMapKeys: true,
-      tags: {},
-    })
+    return decode(body, STRICT_CBOR)
   } catch (cause) {
     throw new TaskFrameError('not strict CBOR', { cause })
   }

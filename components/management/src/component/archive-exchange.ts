@@ -21,6 +21,7 @@ import {
 import type { AbortOptions, BulkChannel, NodeId } from '@mycelium/interface'
 import { signalOnly } from '@mycelium/interface/arguments'
 import { Serial } from '@mycelium/interface/serial'
+import { Alarm } from '@mycelium/interface/system'
 
 export type ArchiveExchangeDeps = NodeContext & Links & WithProgram & Pick<SharedState, 'directory'>
 
@@ -162,18 +163,18 @@ export class ArchiveExchange {
   #watch(channel: BulkChannel, signal?: AbortSignal) {
     const { clock } = this.#deps
     const end = (): void => channel.abort(new NotReadyError('the transfer has stopped'))
-    let cancel = clock.schedule(clock.now() + SILENCE_MS_MAX, end)
+    const silence = new Alarm(clock, end)
+    silence.set(clock.now() + SILENCE_MS_MAX)
     signal?.addEventListener('abort', end)
     return {
       async *pass(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
         for await (const piece of pieces) {
-          cancel()
-          cancel = clock.schedule(clock.now() + SILENCE_MS_MAX, end)
+          silence.set(clock.now() + SILENCE_MS_MAX)
           yield piece
         }
       },
       [Symbol.dispose]: () => {
-        cancel()
+        silence[Symbol.dispose]()
         signal?.removeEventListener('abort', end)
         end()
       },

@@ -3,7 +3,8 @@ import type { ComplianceCase } from '../base.ts'
 import type { BlockVolume } from '../block-volume.ts'
 import { assertSame, blocksOf, expectBlocks, readBlocks, volumeCase } from './block-volume-kit.ts'
 import type { BlockVolumeSetup } from './block-volume-setup.ts'
-import { expectCode, range, rest } from './bulk-channel-kit.ts'
+import { range, rest } from './bulk-channel-kit.ts'
+import { expectCode } from './case-kit.ts'
 
 /** Returns all operations that modify a volume, applied to its first block. */
 const changes = (volume: BlockVolume): (() => Promise<void>)[] => [

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import type { Bytes, ComplianceCase } from '../base.ts'
 import {
   caseOf,
-  expectCode,
   nextEvent,
   numbered,
   numberOf,
@@ -13,6 +12,7 @@ import {
   untilFull,
 } from './bulk-channel-kit.ts'
 import type { BulkChannelSetup } from './bulk-channel-setup.ts'
+import { expectCode } from './case-kit.ts'
 
 const closing = [
   caseOf('close flushes; the peer reads everything, then its loop ends', async (setup) => {

@@ -3,7 +3,6 @@ import type { ComplianceCase } from '../base.ts'
 import type { BulkChannel } from '../bulk-channel.ts'
 import {
   caseOf,
-  expectCode,
   fullBytes,
   nextEvent,
   numbered,
@@ -15,6 +14,7 @@ import {
   until,
 } from './bulk-channel-kit.ts'
 import type { BulkChannelSetup } from './bulk-channel-setup.ts'
+import { expectCode } from './case-kit.ts'
 
 const suspending = [
   caseOf('a gap is told by state and events, at both ends', async (setup) => {

@@ -4,7 +4,6 @@ import type { BulkChannel, BulkPriority } from '../bulk-channel.ts'
 import {
   caseOf,
   controlBytesMax,
-  expectCode,
   numbered,
   numberOf,
   range,
@@ -15,6 +14,7 @@ import {
   untilFull,
 } from './bulk-channel-kit.ts'
 import type { BulkChannelSetup } from './bulk-channel-setup.ts'
+import { expectCode } from './case-kit.ts'
 
 const SENDS_WAITING_MAX = 1_024
 const PRIORITIES: readonly BulkPriority[] = ['control', 'bulk']

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import { setImmediate as turn } from 'node:timers/promises'
 import type { BulkChannel, BulkMessage } from '../bulk-channel.ts'
 import type { BulkChannelSetup } from './bulk-channel-setup.ts'
+import { turn } from './case-kit.ts'
 
 /** The event loop turns that {@link rest} waits: more than any channel needs to misbehave. */
 const IDLE_TURNS = 200
@@ -83,14 +83,6 @@ export function sendUntilFull(channel: BulkChannel): Promise<void>[] {
   const bytes = channel.messageBytesMax
   const count = Math.ceil((3 * channel.bufferBytesMax) / bytes)
   return range(0, count).map(async (number) => await channel.send(numbered(number, bytes)))
-}
-
-export function expectCode(promise: Promise<unknown>, code: string): Promise<void> {
-  return assert.rejects(promise, (error: unknown) => {
-    assert.ok(error instanceof Error && 'code' in error, String(error))
-    assert.equal(error.code, code)
-    return true
-  })
 }
 
 /** Resolves with the detail of the next event of that type. */

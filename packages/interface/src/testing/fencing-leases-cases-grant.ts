@@ -1,17 +1,8 @@
 import assert from 'node:assert/strict'
 import type { ComplianceCase } from '../base.ts'
 import type { LeaseView } from '../fencing-leases.ts'
-import {
-  atOnce,
-  codeOf,
-  leaseCase,
-  lostOf,
-  NAME,
-  record,
-  rejectsWithCode,
-  textOf,
-  waiting,
-} from './fencing-leases-kit.ts'
+import { aborted, codeOf, expectCode } from './case-kit.ts'
+import { atOnce, leaseCase, NAME, record, recordTextOf, waiting } from './fencing-leases-kit.ts'
 import type { FencingLeasesSetup } from './fencing-leases-setup.ts'
 
 const granting = [
@@ -35,13 +26,13 @@ const granting = [
     for (const view of [await a.read(NAME), await b.read(NAME)]) {
       assert.equal(view.epoch, lease.epoch)
       assert.equal(view.holder, setup.clients[0]?.self)
-      assert.equal(textOf(view), 'hello')
+      assert.equal(recordTextOf(view), 'hello')
     }
   }),
   leaseCase('held by another and wait: false gives ERR_LEASE_HELD', async (context) => {
     await context.a.acquire(NAME, atOnce(context))
-    await rejectsWithCode(context.b.acquire(NAME, atOnce(context)), 'ERR_LEASE_HELD')
-    await rejectsWithCode(context.c.acquire(NAME, atOnce(context)), 'ERR_LEASE_HELD')
+    await expectCode(context.b.acquire(NAME, atOnce(context)), 'ERR_LEASE_HELD')
+    await expectCode(context.c.acquire(NAME, atOnce(context)), 'ERR_LEASE_HELD')
   }),
   leaseCase('names do not hinder each other', async (context) => {
     const leases = [
@@ -69,7 +60,7 @@ const granting = [
   leaseCase('release is the end of the lease: lost aborts', async (context) => {
     const lease = await context.a.acquire(NAME, atOnce(context))
     await lease.release()
-    assert.equal(codeOf(await lostOf(lease)), 'ERR_LEASE_LOST')
+    assert.equal(codeOf(await aborted(lease.lost)), 'ERR_LEASE_LOST')
     await assert.rejects(lease.update(record('late')))
   }),
   leaseCase('acquire waits for the release of another', async (context) => {
@@ -79,7 +70,7 @@ const granting = [
     await held.release()
     const lease = await waited
     assert.ok(lease.epoch > held.epoch)
-    assert.equal(textOf(await context.a.read(NAME)), 'b')
+    assert.equal(recordTextOf(await context.a.read(NAME)), 'b')
   }),
   leaseCase('abort of a waiting acquire: signal.reason, and no lease later', async (context) => {
     const held = await context.a.acquire(NAME, atOnce(context))
@@ -129,7 +120,7 @@ const conditions = [
     assert.deepEqual(versions, [...new Set(versions)].sort(ascending))
     for (const old of versions.slice(0, 3)) {
       const init = { ...atOnce(context), expectVersion: old }
-      await rejectsWithCode(context.b.acquire(NAME, init), 'ERR_LEASE_CHANGED')
+      await expectCode(context.b.acquire(NAME, init), 'ERR_LEASE_CHANGED')
     }
     await context.b.acquire(NAME, { ...atOnce(context), expectVersion: released.version })
   }),
@@ -152,18 +143,18 @@ const updating = [
     const before = await context.b.read(NAME)
     await lease.update(record('second'))
     const after = await context.b.read(NAME)
-    assert.equal(textOf(after), 'second')
+    assert.equal(recordTextOf(after), 'second')
     assert.equal(after.epoch, lease.epoch)
     assert.ok(after.version > before.version)
     const init = { ...atOnce(context), expectVersion: before.version }
-    await rejectsWithCode(context.b.acquire(NAME, init), 'ERR_LEASE_CHANGED')
+    await expectCode(context.b.acquire(NAME, init), 'ERR_LEASE_CHANGED')
   }),
   leaseCase('a record survives the release until the next holder', async (context) => {
     const lease = await context.a.acquire(NAME, atOnce(context, 'kept'))
     await lease.release()
-    assert.equal(textOf(await context.b.read(NAME)), 'kept')
+    assert.equal(recordTextOf(await context.b.read(NAME)), 'kept')
     await context.b.acquire(NAME, atOnce(context, 'new'))
-    assert.equal(textOf(await context.a.read(NAME)), 'new')
+    assert.equal(recordTextOf(await context.a.read(NAME)), 'new')
   }),
   leaseCase('the record belongs to the caller again after the call', async (context) => {
     const bytes = record('mine')
@@ -173,7 +164,7 @@ const updating = [
     const updated = lease.update(next)
     await updated
     next.fill(0)
-    assert.equal(textOf(await context.b.read(NAME)), 'next')
+    assert.equal(recordTextOf(await context.b.read(NAME)), 'next')
   }),
 ]
 

@@ -1,15 +1,13 @@
 import assert from 'node:assert/strict'
 import type { ComplianceCase } from '../base.ts'
+import { aborted, codeOf, expectCode } from './case-kit.ts'
 import {
   atOnce,
-  codeOf,
   elapseUntil,
   leaseCase,
-  lostOf,
   NAME,
   record,
-  rejectsWithCode,
-  textOf,
+  recordTextOf,
   waiting,
 } from './fencing-leases-kit.ts'
 import type { FencingLeasesSetup } from './fencing-leases-setup.ts'
@@ -27,7 +25,7 @@ const time = [
     }
     assert.ok(last > first)
     assert.equal(lease.lost.aborted, false)
-    await rejectsWithCode(context.b.acquire(NAME, atOnce(context)), 'ERR_LEASE_HELD')
+    await expectCode(context.b.acquire(NAME, atOnce(context)), 'ERR_LEASE_HELD')
   }),
   leaseCase('a holder that is cut off loses; nobody is granted before', async (context) => {
     const { setup } = context
@@ -45,7 +43,7 @@ const time = [
     const { next, at, validUntil } = await elapseUntil(context, waited)
     assert.ok(at >= validUntil, `granted at ${at}, the old holder was valid until ${validUntil}`)
     assert.ok(next.epoch > lease.epoch)
-    assert.equal(codeOf(await lostOf(lease)), 'ERR_LEASE_LOST')
+    assert.equal(codeOf(await aborted(lease.lost)), 'ERR_LEASE_LOST')
     assert.equal(lease.validUntil, validUntil, 'a lost lease grew')
     await setup.setConnected(0, true)
     await setup.elapse(context.ttlMs)
@@ -61,14 +59,14 @@ const time = [
       await context.b.read(NAME)
       await context.setup.setConnected(0, false)
       await elapseUntil(context, waited)
-      assert.equal(textOf(await context.c.read(NAME)), 'b')
+      assert.equal(recordTextOf(await context.c.read(NAME)), 'b')
     },
   ),
   leaseCase('a waiting candidate is refused when the record changes under it', async (context) => {
     const lease = await context.a.acquire(NAME, atOnce(context, 'in sync: b'))
     const { version } = await context.b.read(NAME)
     const waited = context.b.acquire(NAME, { ...waiting(context, 'b'), expectVersion: version })
-    const refused = rejectsWithCode(waited, 'ERR_LEASE_CHANGED')
+    const refused = expectCode(waited, 'ERR_LEASE_CHANGED')
     await context.b.read(NAME)
     await lease.update(record('in sync: nobody'))
     await context.setup.setConnected(0, false)
@@ -101,7 +99,7 @@ const fencing = [
     const view = await context.c.read(NAME)
     assert.equal(view.epoch, next.epoch)
     assert.equal(view.holder, setup.clients[1]?.self)
-    assert.equal(textOf(view), 'b')
+    assert.equal(recordTextOf(view), 'b')
     assert.equal(next.lost.aborted, false)
   }),
   leaseCase('a holder that comes back in time keeps its lease', async (context) => {
@@ -139,14 +137,14 @@ const transferring = [
     await context.c.read(NAME)
     const epoch = await old.transfer(target)
     assert.ok(epoch > old.epoch)
-    assert.equal(codeOf(await lostOf(old)), 'ERR_LEASE_LOST')
+    assert.equal(codeOf(await aborted(old.lost)), 'ERR_LEASE_LOST')
     const view = await context.c.read(NAME)
     assert.equal(view.holder, target)
     assert.equal(view.epoch, epoch)
-    assert.equal(textOf(view), 'kept')
+    assert.equal(recordTextOf(view), 'kept')
     const lease = await context.b.acquire(NAME, atOnce(context, 'b'))
     assert.ok(lease.epoch >= epoch)
-    await rejectsWithCode(context.a.acquire(NAME, atOnce(context)), 'ERR_LEASE_HELD')
+    await expectCode(context.a.acquire(NAME, atOnce(context)), 'ERR_LEASE_HELD')
     third.abort()
     assert.equal(await outcome, 'aborted')
   }),
@@ -160,7 +158,7 @@ const transferring = [
     const lease = await waited
     assert.ok(lease.epoch >= epoch)
     assert.equal((await context.c.read(NAME)).holder, target)
-    await rejectsWithCode(context.c.acquire(NAME, atOnce(context)), 'ERR_LEASE_HELD')
+    await expectCode(context.c.acquire(NAME, atOnce(context)), 'ERR_LEASE_HELD')
   }),
 ]
 
@@ -172,7 +170,7 @@ const restarting = [
     const view = await elapseUntil(context, context.b.read(NAME))
     assert.equal(view.epoch, lease.epoch)
     assert.equal(view.holder, context.setup.clients[0]?.self)
-    assert.equal(textOf(view), 'durable too')
+    assert.equal(recordTextOf(view), 'durable too')
   }),
   leaseCase('after a restart nobody is granted for one time to live', async (context) => {
     const { setup, ttlMs } = context

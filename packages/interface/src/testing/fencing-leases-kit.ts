@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import type { ComplianceCase, NodeId } from '../base.ts'
-import type { FencingLease, FencingLeases, LeaseInit, LeaseView } from '../fencing-leases.ts'
+import type { FencingLeases, LeaseInit, LeaseView } from '../fencing-leases.ts'
+import { textOf } from './case-kit.ts'
 import type { FencingLeasesSetup } from './fencing-leases-setup.ts'
 
 /** The context of most cases: the setup and three clients. */
@@ -35,8 +36,8 @@ export function record(text: string): Uint8Array {
   return new TextEncoder().encode(text)
 }
 
-export function textOf({ record: bytes }: Pick<LeaseView, 'record'>): string {
-  return new TextDecoder().decode(bytes)
+export function recordTextOf({ record }: Pick<LeaseView, 'record'>): string {
+  return textOf(record)
 }
 
 export const NAME = 'vm/one'
@@ -48,28 +49,6 @@ export function atOnce({ ttlMs }: LeaseContext, text = ''): LeaseInit {
 
 export function waiting({ ttlMs }: LeaseContext, text = ''): LeaseInit {
   return { ttlMs, record: record(text) }
-}
-
-export async function rejectsWithCode(promise: Promise<unknown>, code: string): Promise<void> {
-  await assert.rejects(promise, (error: unknown) => {
-    assert.ok(error instanceof Error && 'code' in error, String(error))
-    assert.equal(error.code, code)
-    return true
-  })
-}
-
-/** Resolves with the reason when the lease is lost. */
-export async function lostOf(lease: FencingLease): Promise<unknown> {
-  if (!lease.lost.aborted) {
-    await new Promise((resolve) => {
-      lease.lost.addEventListener('abort', resolve, { once: true })
-    })
-  }
-  return lease.lost.reason
-}
-
-export function codeOf(error: unknown): unknown {
-  return error instanceof Error && 'code' in error ? error.code : error
 }
 
 /** Advances time in small steps until `promise` settles. Fails after `ttlsMax` TTLs. */

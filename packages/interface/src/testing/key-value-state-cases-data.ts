@@ -2,8 +2,9 @@ import assert from 'node:assert/strict'
 import type { ComplianceCase } from '../base.ts'
 import { keyRangeAfter } from '../key-range.ts'
 import type { KeyRange, KeyValue } from '../key-value-state.ts'
+import { bytesOf, textOf } from './case-kit.ts'
 import { keyValueCase, type KeyValueActor } from './key-value-state-kit.ts'
-import { ALL, bytesOf, inByteOrder, put, remove, textOf } from './key-value-state-lines.ts'
+import { ALL, inByteOrder, put, remove } from './key-value-state-lines.ts'
 import type { KeyValueStateSetup } from './key-value-state-setup.ts'
 
 const keys = [

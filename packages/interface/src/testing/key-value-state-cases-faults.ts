@@ -2,13 +2,8 @@ import assert from 'node:assert/strict'
 import type { ComplianceCase } from '../base.ts'
 import { KV_TTL_MS_MAX, KV_TTL_MS_MIN } from '../constants.ts'
 import type { Transaction } from '../key-value-state.ts'
-import {
-  assertFields,
-  codeOf,
-  keyValueCase,
-  type KeyValueContext,
-  turn,
-} from './key-value-state-kit.ts'
+import { codeOf, turn } from './case-kit.ts'
+import { assertFields, keyValueCase, type KeyValueContext } from './key-value-state-kit.ts'
 import { ALL, put } from './key-value-state-lines.ts'
 import type { KeyValueStateSetup } from './key-value-state-setup.ts'
 

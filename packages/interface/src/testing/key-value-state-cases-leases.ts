@@ -1,12 +1,8 @@
 import assert from 'node:assert/strict'
 import type { ComplianceCase, MonotonicMs } from '../base.ts'
 import { KV_TTL_MS_MAX, KV_TTL_MS_MIN } from '../constants.ts'
-import {
-  keyValueCase,
-  type KeyValueActor,
-  type KeyValueContext,
-  turn,
-} from './key-value-state-kit.ts'
+import { turn } from './case-kit.ts'
+import { keyValueCase, type KeyValueActor, type KeyValueContext } from './key-value-state-kit.ts'
 import { ALL, put, remove } from './key-value-state-lines.ts'
 import type { KeyValueStateSetup } from './key-value-state-setup.ts'
 import type { WatchLog } from './key-value-state-watch-log.ts'

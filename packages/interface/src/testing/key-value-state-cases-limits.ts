@@ -15,9 +15,9 @@ import {
 } from '../constants.ts'
 import { keyRangeAfter } from '../key-range.ts'
 import type { Compare, KeyRange, Transaction } from '../key-value-state.ts'
+import { codeOf } from './case-kit.ts'
 import {
   assertFields,
-  codeOf,
   keyValueCase,
   type KeyValueActor,
   type KeyValueContext,

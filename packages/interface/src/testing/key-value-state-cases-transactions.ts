@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import type { ComplianceCase } from '../base.ts'
 import type { Compare } from '../key-value-state.ts'
+import { bytesOf } from './case-kit.ts'
 import { keyValueCase, type KeyValueActor, type KeyValueContext } from './key-value-state-kit.ts'
-import { ALL, bytesOf, put, remove } from './key-value-state-lines.ts'
+import { ALL, put, remove } from './key-value-state-lines.ts'
 import type { KeyValueStateSetup } from './key-value-state-setup.ts'
 
 /** Returns whether the compares hold, without changing the state. */

@@ -11,7 +11,8 @@ import type {
   TransactionResult,
   WatchOptions,
 } from '../key-value-state.ts'
-import { ALL, lineOf, put, remove, textOf } from './key-value-state-lines.ts'
+import { textOf, turn } from './case-kit.ts'
+import { ALL, lineOf, put, remove } from './key-value-state-lines.ts'
 import type { KeyValueStateSetup } from './key-value-state-setup.ts'
 import { WatchLog } from './key-value-state-watch-log.ts'
 
@@ -209,10 +210,6 @@ export class KeyValueActor {
   }
 }
 
-export function codeOf(error: unknown): unknown {
-  return error instanceof Error && 'code' in error ? error.code : error
-}
-
 /** Asserts that an error has these fields. */
 export function assertFields(error: unknown, fields: Readonly<Record<string, unknown>>): void {
   assert.ok(error instanceof Error, String(error))
@@ -220,11 +217,4 @@ export function assertFields(error: unknown, fields: Readonly<Record<string, unk
     Object.keys(fields).map((name) => [name, Reflect.get(error, name)]),
   )
   assert.deepEqual(got, fields, error.message)
-}
-
-/** Waits for one turn of the event loop. */
-export async function turn(): Promise<void> {
-  await new Promise((resolve) => {
-    setImmediate(resolve)
-  })
 }

@@ -1,4 +1,5 @@
 import type { KeyRange, KeyValue, Mutation } from '../key-value-state.ts'
+import { bytesOf, textOf } from './case-kit.ts'
 
 export const ALL: KeyRange = { prefix: '' }
 
@@ -9,14 +10,6 @@ export function put(key: string, value: string | Uint8Array = '', leaseId?: bigi
 
 export function remove(range: KeyRange): Mutation {
   return { type: 'delete', range }
-}
-
-export function bytesOf(text: string): Uint8Array {
-  return new TextEncoder().encode(text)
-}
-
-export function textOf(bytes: Uint8Array): string {
-  return new TextDecoder().decode(bytes)
 }
 
 export function lineOf({ key, value }: KeyValue): string {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import type { MonotonicMs, Revision } from '../base.ts'
 import type { KeyRange, KeyValueState, WatchBatch, WatchOptions } from '../key-value-state.ts'
+import { Conditions } from './case-kit.ts'
 import { inByteOrder, lineOf } from './key-value-state-lines.ts'
 
 /** The source of time for a {@link WatchLog}. */
@@ -20,7 +21,7 @@ export class WatchLog {
   readonly times: MonotonicMs[] = []
   readonly #context: WatchLogContext
   readonly #controller = new AbortController()
-  readonly #waiting = new Set<() => void>()
+  readonly #conditions = new Conditions()
   #progressCount = 0
   #first: WatchBatch | undefined
   #reached: Revision | undefined
@@ -61,7 +62,7 @@ export class WatchLog {
 
   /** Resolves with the error that ended the watch, or `undefined` if it ended normally. */
   async ended(): Promise<unknown> {
-    await this.#context.drive(this.#promiseOf(() => this.#end !== undefined))
+    await this.#context.drive(this.#conditions.until(() => this.#end !== undefined))
     return this.#end?.error
   }
 
@@ -73,32 +74,21 @@ export class WatchLog {
   }
 
   async #until(holds: () => boolean): Promise<void> {
-    await this.#context.drive(this.#promiseOf(() => this.#end !== undefined || holds()))
+    await this.#context.drive(this.#conditions.until(() => this.#end !== undefined || holds()))
     if (!holds()) throw new Error('the watch ended early', { cause: this.#end?.error })
-  }
-
-  async #promiseOf(holds: () => boolean): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>()
-    const check = (): void => {
-      if (holds()) resolve()
-    }
-    this.#waiting.add(check)
-    check()
-    await promise
-    this.#waiting.delete(check)
   }
 
   async #collect(watch: () => AsyncIterable<WatchBatch>): Promise<void> {
     try {
       for await (const batch of watch()) {
         this.#take(batch)
-        for (const check of this.#waiting) check()
+        this.#conditions.check()
       }
       this.#end = {}
     } catch (error) {
       this.#end = { error }
     }
-    for (const check of this.#waiting) check()
+    this.#conditions.check()
   }
 
   #take(batch: WatchBatch): void {

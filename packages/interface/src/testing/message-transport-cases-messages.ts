@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict'
 import type { ComplianceCase, NodeId } from '../base.ts'
+import { bytesOf, textOf } from './case-kit.ts'
 import {
   assertBytes,
-  bytesOf,
   Inbox,
   nextEvent,
   patterned,
   rejectsWith,
   rest,
-  textOf,
   transportCase,
 } from './message-transport-kit.ts'
 import type { MessageTransportSetup } from './message-transport-setup.ts'

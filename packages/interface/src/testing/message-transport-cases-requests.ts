@@ -1,16 +1,14 @@
 import assert from 'node:assert/strict'
 import type { ComplianceCase } from '../base.ts'
+import { aborted, bytesOf, textOf } from './case-kit.ts'
 import {
-  aborted,
   assertBytes,
-  bytesOf,
   Inbox,
   isOpen,
   patterned,
   rejectsWith,
   rest,
   SlowHandler,
-  textOf,
   transportCase,
 } from './message-transport-kit.ts'
 import type { MessageTransportSetup } from './message-transport-setup.ts'

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import type { ComplianceCase, NodeId } from '../base.ts'
 import type { MessageTransport, MessageTransportEvents } from '../message-transport.ts'
+import { bytesOf, Conditions, textOf, turn } from './case-kit.ts'
 import type { MessageTransportSetup } from './message-transport-setup.ts'
 
 /** The event loop turns that {@link rest} waits: more than any transport needs to misbehave. */
@@ -32,12 +33,12 @@ export function transportCase(
 /** Collects the messages that a member receives from now on. */
 export class Inbox {
   readonly messages: { from: NodeId; message: Uint8Array }[] = []
-  readonly #waiting = new Set<() => void>()
+  readonly #conditions = new Conditions()
 
   constructor(transport: MessageTransport) {
     transport.addEventListener('message', ({ detail }) => {
       this.messages.push(detail)
-      for (const wake of this.#waiting) wake()
+      this.#conditions.check()
     })
   }
 
@@ -47,23 +48,8 @@ export class Inbox {
 
   /** Waits until `count` messages came; the runner's time limit is the deadline. */
   async until(count: number): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>()
-    const wake = (): void => {
-      if (this.messages.length >= count) resolve()
-    }
-    this.#waiting.add(wake)
-    wake()
-    await promise
-    this.#waiting.delete(wake)
+    await this.#conditions.until(() => this.messages.length >= count)
   }
-}
-
-export function bytesOf(text: string): Uint8Array {
-  return new TextEncoder().encode(text)
-}
-
-export function textOf(bytes: Uint8Array): string {
-  return new TextDecoder().decode(bytes)
 }
 
 /** Returns a message whose bytes all depend on `seed`, so that any mix-up is detected. */
@@ -106,7 +92,7 @@ export function nextEvent<Type extends keyof MessageTransportEvents>(
 export class SlowHandler {
   readonly questions: { from: NodeId; text: string; signal: AbortSignal }[] = []
   readonly #answers: ((text: string) => void)[] = []
-  readonly #waiting = new Set<() => void>()
+  readonly #conditions = new Conditions()
   readonly remove: () => void
 
   constructor(transport: MessageTransport) {
@@ -114,20 +100,13 @@ export class SlowHandler {
       const { promise, resolve } = Promise.withResolvers<string>()
       this.questions.push({ from, text: textOf(message), signal })
       this.#answers.push(resolve)
-      for (const wake of this.#waiting) wake()
+      this.#conditions.check()
       return bytesOf(await promise)
     })
   }
 
   async until(count: number): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>()
-    const wake = (): void => {
-      if (this.questions.length >= count) resolve()
-    }
-    this.#waiting.add(wake)
-    wake()
-    await promise
-    this.#waiting.delete(wake)
+    await this.#conditions.until(() => this.questions.length >= count)
   }
 
   answer(index: number): void {
@@ -138,14 +117,6 @@ export class SlowHandler {
   answerAll(): void {
     for (const index of this.#answers.keys()) this.answer(index)
   }
-}
-
-/** Resolves when the signal aborts. */
-export async function aborted(signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return
-  await new Promise((resolve) => {
-    signal.addEventListener('abort', resolve, { once: true })
-  })
 }
 
 /** Returns whether a promise is still pending after {@link rest}. */
@@ -161,9 +132,5 @@ export async function isOpen(promise: Promise<unknown>): Promise<boolean> {
 
 /** Waits long enough for a faulty transport to misbehave. */
 export async function rest(): Promise<void> {
-  for (let turns = 0; turns < IDLE_TURNS; turns++) {
-    await new Promise((resolve) => {
-      setImmediate(resolve)
-    })
-  }
+  for (let turns = 0; turns < IDLE_TURNS; turns++) await turn()
 }

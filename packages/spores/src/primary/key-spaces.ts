@@ -1,5 +1,6 @@
 /** The key space API of a replica. Changes go through the leader, and reads use the local state. */
 import { type Clock, KeyValueUnavailableError, type NodeId, type Random } from '@mycelium/interface'
+import { settleWithin } from '@mycelium/interface/system'
 import type { GroupClient } from '../client/primary-client.ts'
 import { CALL_TIMEOUT_MS, SEARCH_EVERY_MS } from '../constants.ts'
 import type { PrimaryAnswer, PrimaryRequest } from '../core/protocol/model.ts'
@@ -156,13 +157,8 @@ export class KeySpaces implements SpacesObserver {
     const replica = this.#replica()
     if (isStale && this.#caughtUp === replica) return
     const { clock } = this.#deps
-    const isReadable = await new Promise<boolean>((resolve) => {
-      const cancel = clock.schedule(clock.now() + CALL_TIMEOUT_MS, () => resolve(false))
-      replica.raft.whenReadable((outcome) => {
-        cancel()
-        resolve(outcome === 'readable')
-      })
-    })
+    const outcome = new Promise((resolve) => replica.raft.whenReadable(resolve))
+    const isReadable = (await settleWithin(clock, CALL_TIMEOUT_MS, outcome)) === 'readable'
     if (!isReadable || replica !== this.#deps.replica()) {
       throw new KeyValueUnavailableError('no majority confirms that this replica is current')
     }

@@ -4,14 +4,14 @@ import {
   CodedError,
   type FencingLease,
   type FencingLeases,
-  type KeyRange,
-  keyRangeAfter,
   type KeyValueState,
   type LeaseView,
   type NodeId,
   VolumeFencedError,
 } from '@mycelium/interface'
 import { checkType } from '@mycelium/interface/arguments'
+import { readPrefix } from '@mycelium/interface/mirror'
+import { retry } from '@mycelium/interface/system'
 import { TTL_MS } from '../constants.ts'
 import { decodeRecord, type VolumeRecord } from '../core/record.ts'
 import { StorageFormatError, StorageNotFoundError } from '../errors.ts'
@@ -49,14 +49,8 @@ export async function leaseIdsOf(
   signal: AbortSignal,
 ): Promise<string[]> {
   if (state === undefined) throw new TypeError('cluster.state must be given to find the volumes')
-  const ids: string[] = []
-  for (let range: KeyRange = { prefix: LEASE_KEY_PREFIX }; ;) {
-    const { items, more } = await state.range(range, { signal })
-    ids.push(...items.map(({ key }) => key.slice(LEASE_KEY_PREFIX.length)))
-    const last = items.at(-1)
-    if (!more || last === undefined) return ids.filter((id) => ID.test(id))
-    range = keyRangeAfter(range, last.key)
-  }
+  const items = await readPrefix(state, LEASE_KEY_PREFIX, { signal })
+  return items.map(({ key }) => key.slice(LEASE_KEY_PREFIX.length)).filter((id) => ID.test(id))
 }
 
 export function recordIn(id: string, { record }: LeaseView): VolumeRecord {
@@ -104,7 +98,9 @@ export async function acquireUnchanged<Found>(
   { ttlMs = TTL_MS, wait = true, signal }: AcquireOptions & Required<AbortOptions>,
 ): Promise<{ readonly lease: FencingLease; readonly found: Found }> {
   const name = leaseNameOf(id)
-  for (let tries = 1; ; tries++) {
+  const isTransient = (error: unknown): boolean =>
+    error instanceof CodedError && error.code === 'ERR_LEASE_CHANGED'
+  return await retry({ isTransient, triesMax: TRIES_MAX }, async () => {
     const view = await leases.read(name, { signal })
     const found = inspect(id, view)
     const init = {
@@ -113,13 +109,8 @@ export async function acquireUnchanged<Found>(
       record: view.record,
       expectVersion: view.version,
     }
-    try {
-      return { lease: await leases.acquire(name, init, { signal }), found }
-    } catch (error) {
-      const isChanged = error instanceof CodedError && error.code === 'ERR_LEASE_CHANGED'
-      if (!isChanged || tries === TRIES_MAX) throw error
-    }
-  }
+    return { lease: await leases.acquire(name, init, { signal }), found }
+  })
 }
 
 /** Releases a lease, or lets it expire if that fails. */

@@ -12,7 +12,7 @@ import type {
   NodeId,
 } from '@mycelium/interface'
 import { errorOf, messageOf } from '@mycelium/interface/errors'
-import { unlessAborted, withTimeout } from '@mycelium/interface/system'
+import { Alarm, unlessAborted, withTimeout } from '@mycelium/interface/system'
 import { BLOBS_PREFIX } from '../constants.ts'
 import { TaskBlobError, TaskFrameError, TaskQueueFullError, TasksClosedError } from '../errors.ts'
 import type { BlobStore, HeldBlob } from './blob-store.ts'
@@ -125,10 +125,9 @@ export class BlobFetcher implements Disposable {
   }
 
   #sourceOf(node: NodeId): BlobSource {
-    const source =
-      this.#sources.get(node) ?? new BlobSource(this.#deps, node, () => this.#sources.delete(node))
-    this.#sources.set(node, source)
-    return source
+    const connect = (): BlobSource =>
+      new BlobSource(this.#deps, node, () => this.#sources.delete(node))
+    return this.#sources.getOrInsertComputed(node, connect)
   }
 }
 
@@ -140,11 +139,14 @@ class BlobSource {
   readonly #pending: PromiseWithResolvers<Uint8Array>[] = []
   /** The channel, once it has accepted all earlier requests. */
   #sent: Promise<BulkChannel>
-  #cancelTimer: (() => void) | undefined
+  readonly #silence: Alarm
 
   constructor({ clock, channels }: BlobFetcherDeps, node: NodeId, onEnd: () => void) {
     this.#clock = clock
     this.#onEnd = onEnd
+    this.#silence = new Alarm(clock, () =>
+      this.end(new Error(`no response in ${SILENCE_MS_MAX} ms`)),
+    )
     this.#sent = withTimeout({ clock, ms: SILENCE_MS_MAX, signal: this.#ended.signal }, (signal) =>
       channels.open(node, `${BLOBS_PREFIX}1`, { signal }),
     )
@@ -166,7 +168,7 @@ class BlobSource {
   end(reason: unknown): void {
     if (this.#ended.signal.aborted) return
     this.#ended.abort(reason)
-    this.#cancelTimer?.()
+    this.#silence[Symbol.dispose]()
     this.#onEnd()
     for (const response of this.#pending.splice(0)) response.reject(reason)
   }
@@ -188,10 +190,6 @@ class BlobSource {
   }
 
   #restartTimer(): void {
-    this.#cancelTimer?.()
-    if (this.#ended.signal.aborted) return
-    this.#cancelTimer = this.#clock.schedule(this.#clock.now() + SILENCE_MS_MAX, () =>
-      this.end(new Error(`no response in ${SILENCE_MS_MAX} ms`)),
-    )
+    this.#silence.set(this.#clock.now() + SILENCE_MS_MAX)
   }
 }
