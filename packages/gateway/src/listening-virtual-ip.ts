@@ -8,7 +8,7 @@ import { parseMac } from './core/ethernet.ts'
 import { batchOf, framesIn } from './core/frame-batch.ts'
 import type { LanLink } from './core/neighbours.ts'
 import { readPacket, TCP } from './core/packet.ts'
-import { openRawVirtualIp, type RawVirtualIp } from './raw-virtual-ip.ts'
+import { openRawVirtualIp, type RawVirtualIp, VIRTUAL_IP_INIT } from './raw-virtual-ip.ts'
 import { MTU_DEFAULT } from './tap.ts'
 import { type VirtualIp, type VirtualIpInit, whyNoVirtualIp } from './virtual-ip.ts'
 
@@ -38,13 +38,7 @@ export interface ListeningVirtualIp extends VirtualIp {
 const LISTENING_VIRTUAL_IP_INIT: Shape<ListeningVirtualIpInit> = {
   ports: 'array',
   accept: 'function',
-  link: 'object',
-  address: 'string',
-  mac: 'string',
-  lease: 'object',
-  lasts: 'object?',
-  wasHeld: 'boolean?',
-  endsAt: 'function?',
+  ...VIRTUAL_IP_INIT,
 }
 
 /**

@@ -30,10 +30,7 @@ export interface RawVirtualIp extends VirtualIp {
   send(frames: Uint8Array): void
 }
 
-const RAW_VIRTUAL_IP_INIT: Shape<RawVirtualIpInit> = {
-  udpPort: 'number?',
-  edge: 'object?',
-  deliver: 'function',
+export const VIRTUAL_IP_INIT = {
   link: 'object',
   address: 'string',
   mac: 'string',
@@ -41,6 +38,13 @@ const RAW_VIRTUAL_IP_INIT: Shape<RawVirtualIpInit> = {
   lasts: 'object?',
   wasHeld: 'boolean?',
   endsAt: 'function?',
+} as const
+
+const RAW_VIRTUAL_IP_INIT: Shape<RawVirtualIpInit> = {
+  udpPort: 'number?',
+  edge: 'object?',
+  deliver: 'function',
+  ...VIRTUAL_IP_INIT,
 }
 
 /** Opens a virtual IP. Throws the system's error in the cases that `whyNoVirtualIp` reports. */

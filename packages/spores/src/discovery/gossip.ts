@@ -3,7 +3,7 @@ import { createCrypto, type Crypto, type NetworkId, type Signer } from '@myceliu
 import type { Clock, Logger, MessageTransport, NodeId, Random } from '@mycelium/interface'
 import { checkFactory } from '@mycelium/interface/arguments'
 import { TypedTarget } from '@mycelium/interface/events'
-import { withClockAndRandom } from '@mycelium/interface/system'
+import { Alarm, withClockAndRandom } from '@mycelium/interface/system'
 import type { Entry, EntryContent } from '../core/discovery/entry.ts'
 import { GossipCore } from '../core/discovery/gossip-core.ts'
 import {
@@ -93,7 +93,7 @@ export class Gossip extends TypedTarget<GossipEvents> implements Disposable {
   readonly #dropped = new Map<string, DropCounts>()
   readonly #learned = new WeakSet<Entry>()
   #content: EntryContent
-  #timer: { readonly at: number; readonly cancel: () => void } | undefined
+  readonly #alarm: Alarm
 
   /** @throws {RangeError} if `meshNodesMax` is below 2, or `content` does not fit into an entry */
   constructor(deps: GossipDeps, init: GossipInit) {
@@ -110,6 +110,7 @@ export class Gossip extends TypedTarget<GossipEvents> implements Disposable {
     const { transport, isMember = () => true, clock, random } = withClockAndRandom(deps)
     this.#deps = { ...deps, clock }
     this.#network = network
+    this.#alarm = new Alarm(clock, () => this.#step({ type: 'tick' }))
     this.#crypto = deps.crypto ?? createCrypto()
     this.#content = this.#changed(EMPTY, content ?? {})
     this.#core = new GossipCore(
@@ -133,7 +134,7 @@ export class Gossip extends TypedTarget<GossipEvents> implements Disposable {
       { signal },
     )
     for (const peer of transport.peers()) this.#step({ type: 'up', peer })
-    this.#arm()
+    this.#alarm.set(this.#core.nextDeadline())
   }
 
   /** This node's current entry. */
@@ -191,7 +192,7 @@ export class Gossip extends TypedTarget<GossipEvents> implements Disposable {
 
   [Symbol.dispose](): void {
     this.#stopped.abort()
-    this.#timer?.cancel()
+    this.#alarm[Symbol.dispose]()
   }
 
   /** Applies a change. Returns the same object if nothing differs. */
@@ -236,7 +237,7 @@ export class Gossip extends TypedTarget<GossipEvents> implements Disposable {
   #step(input: GossipInput): readonly GossipEffect[] {
     if (this.#stopped.signal.aborted) return []
     const effects = this.#core.step(input, this.#time())
-    this.#arm()
+    this.#alarm.set(this.#core.nextDeadline())
     for (const effect of effects) this.#execute(effect)
     return effects
   }
@@ -284,16 +285,5 @@ export class Gossip extends TypedTarget<GossipEvents> implements Disposable {
   #time(): GossipTime {
     const { clock } = this.#deps
     return { now: clock.now(), unixMs: clock.unixMs() }
-  }
-
-  #arm(): void {
-    const at = this.#core.nextDeadline()
-    if (this.#timer?.at === at) return
-    this.#timer?.cancel()
-    const cancel = this.#deps.clock.schedule(at, () => {
-      this.#timer = undefined
-      this.#step({ type: 'tick' })
-    })
-    this.#timer = { at, cancel }
   }
 }

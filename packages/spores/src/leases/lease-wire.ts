@@ -12,9 +12,9 @@ import {
   type LeaseClientFrame,
   type LeaseServerFrame,
 } from '@mycelium/lease/core'
-import { ByteReader, ByteWriter, WireError } from '@mycelium/raft/core'
+import { type ByteReader, ByteWriter } from '@mycelium/raft/core'
 import { MEMBER_NAME_BYTES_MAX } from '../constants.ts'
-import { SporesWireError } from '../errors.ts'
+import { decodeAll } from '../core/protocol/operation-codec.ts'
 
 /** The maximum size of a message: a frame plus its header. */
 export const LEASE_MESSAGE_BYTES_MAX: number = LEASE_FRAME_BYTES_MAX + 32
@@ -93,15 +93,7 @@ export function encodeLeaseMessage(message: LeaseMessage): Uint8Array {
  * @throws {LeaseFrameError} `ERR_LEASE_FRAME` if it carries an invalid frame
  */
 export function decodeLeaseMessage(bytes: Uint8Array): LeaseMessage {
-  try {
-    const reader = new ByteReader(bytes, LEASE_MESSAGE_BYTES_MAX)
-    const message = readMessage(reader)
-    reader.end()
-    return message
-  } catch (error) {
-    if (error instanceof WireError) throw new SporesWireError(error.message, { cause: error })
-    throw error
-  }
+  return decodeAll(bytes, LEASE_MESSAGE_BYTES_MAX, readMessage)
 }
 
 function readMessage(reader: ByteReader): LeaseMessage {
