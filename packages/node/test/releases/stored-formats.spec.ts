@@ -75,7 +75,7 @@ const NOT_STORED = [
   /wire\.ts$|^(ram|rhizomorph)\//,
   /^endophyte\/src\/(machine\/guard|core\/qemu\/migration-stream)\.ts$/,
   /^images\/src\/(compose|guest)\//,
-  /^spores\/src\/core\/extensions\//,
+  /^spores\/src\/core\/state\/extensions-snapshot\.ts$/,
   /^identity\/src\/backup\.ts$/,
   /^vms\/src\/core\/cloud-seed\.ts$/,
 ]
