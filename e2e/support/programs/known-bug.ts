@@ -55,7 +55,7 @@ const BUGS = [
   {
     name: 'nobody finishes a deploy',
     file: 'compose/src/component/reconciler.ts',
-    right: 'finisher.pass(own, signal)',
+    right: 'resumer.pass(own, signal)',
     wrong: '',
   },
 ]

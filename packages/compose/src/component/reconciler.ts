@@ -8,7 +8,7 @@ import { TroubleChanges } from '../core/status/trouble-changes.ts'
 import { troublesOf } from '../core/status/troubles.ts'
 import { type ProjectRoom, shortagesOf } from '../core/status/usage.ts'
 import type { ProjectEngine } from '../engine/project-engine.ts'
-import { Finisher } from './deploy/resumer.ts'
+import { Resumer } from './deploy/resumer.ts'
 import type { Context } from './context.ts'
 import { MEASURE_MS_MAX } from './status/usage.ts'
 import { withEngine } from './guest/engine-access.ts'
@@ -78,12 +78,10 @@ export class Reconciler {
     const { records, membership } = this.#context
     const init = { name: 'projects', intervalMs: POLL_INTERVAL_MS, signal }
     const probing = this.#prober.run(signal)
-    const finisher = new Finisher(this.#context, (...given) =>
-      runGuarded(...given, CANDIDATE_KINDS),
-    )
+    const resumer = new Resumer(this.#context, (...given) => runGuarded(...given, CANDIDATE_KINDS))
     await new ReconcileLoop(this.#context, init).run(async () => {
       const own = records.all.filter(({ keys }) => membership.node in keys)
-      finisher.pass(own, signal)
+      resumer.pass(own, signal)
       const watched = own.filter((record) => this.#isWatcher(record))
       await this.#watchOnly(own.filter((one) => watched.includes(one) || this.#awaitsWatcher(one)))
       this.#recordChanges(watched)
@@ -92,7 +90,7 @@ export class Reconciler {
         await this.#forgetFailure(record, signal).catch(this.#noteOf(record))
     })
     await this.#watchOnly([])
-    await Promise.all([probing, finisher.untilEnded(), this.#follower.untilEnded()])
+    await Promise.all([probing, resumer.untilEnded(), this.#follower.untilEnded()])
   }
 
   /**

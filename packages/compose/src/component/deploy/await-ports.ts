@@ -54,7 +54,7 @@ async function watch(
   const { name } = view
   const until = clock.now() + PATIENCE_MS
   const answering: Target[] = []
-  const isOpen = ({ label }: Target): boolean => !answering.some((one) => one.label === label)
+  const isUnanswered = ({ label }: Target): boolean => !answering.some((one) => one.label === label)
   for (; ; await pause(POLL_INTERVAL_MS, call.signal, clock)) {
     call.signal.throwIfAborted()
     const record = await records.find(name, call)
@@ -67,12 +67,12 @@ async function watch(
     if (probers.length === 0) return view
     // A node on another subnet relies on what the prober has stored.
     const isNear = probers.includes(membership.node)
-    const tries = targets.filter(isOpen).map(async (one) => {
+    const tries = targets.filter(isUnanswered).map(async (one) => {
       if (isNear ? await probe(one) : record.answered?.[one.label]) answering.push(one)
     })
     await Promise.all(tries)
     const late = targets
-      .filter((one) => isOpen(one) && !record.unused?.includes(one.label))
+      .filter((one) => isUnanswered(one) && !record.unused?.includes(one.label))
       .map(({ label }) => label)
       .filter((label) => !isOptional(label, record.optionalPorts))
     if (late.length > 0 && clock.now() < until) {

@@ -140,8 +140,8 @@ async function wouldChange(change: Change, plan: Plan, call: Call): Promise<bool
 }
 
 /**
- * Returns what the engine is to apply. Ports are published after the services change, unless these
- * need an address or a route first.
+ * Returns what the engine is to apply. If the services need an address or a route first, this
+ * publishes the ports now. Otherwise that happens after the services have changed.
  */
 async function sourceWithAddress(
   { context, record }: Change,

@@ -86,7 +86,7 @@ export async function returnToDeployment(
   options: Parameters<typeof returnToSite>[2],
 ): Promise<void> {
   const present = await readDeployment(context, record, options)
-  if (JSON.stringify(publicationOf(details)) !== JSON.stringify(publicationOf(present)))
+  if (JSON.stringify(portSettingsOf(details)) !== JSON.stringify(portSettingsOf(present)))
     await publishPorts(context, record, details, options)
   const https = await returnToSite(context, { ...details, name: record.name }, options)
   await new ProjectNetworks(context, record).returnTo(details.networks, options)
@@ -109,7 +109,7 @@ export async function publishPorts(
   options: AbortOptions,
 ): Promise<string | undefined> {
   const { name: vm } = record
-  const wanted = publicationOf(publication)
+  const wanted = portSettingsOf(publication)
   let host: string | undefined
   if (wanted.ports.length + wanted.outgoing.length > 0)
     ({ host } = await call('house.publish', { vm, ...wanted }, options))
@@ -120,6 +120,6 @@ export async function publishPorts(
   return host
 }
 
-function publicationOf({ ports, outgoing = [], isShared = false }: Publication) {
+function portSettingsOf({ ports, outgoing = [], isShared = false }: Publication) {
   return { ports, outgoing, isShared }
 }

@@ -41,9 +41,9 @@ export async function handleError(change: Change, error: unknown, call: Call): P
       return await giveUp(change, 'failed', call)
     case 'undo':
       return await undo(change, call)
-    case 'end':
+    case 'fail':
       return await change.fail('failed', call)
-    case 'end-unless-rolling-back':
+    case 'fail-unless-rolling-back':
       if (!(await guestOf(context, change.record, call)).isRollingBack)
         await change.fail('failed', call)
   }

@@ -23,7 +23,7 @@ export interface ProjectTemplate {
 
 /**
  * Creates the project. Unless it is an isolated copy, it leaves a journal entry in the state
- * `publishing`, which the `Finisher` takes up. It replaces or resumes an earlier attempt.
+ * `publishing`, which the `Resumer` takes up. It replaces or resumes an earlier attempt.
  */
 export async function createFrom(
   context: Context,
@@ -61,8 +61,8 @@ export async function createFrom(
   if (!vm.isIsolated) await new ProjectNetworks(context, record).returnTo(deployment.networks, call)
   // A clone must not make its original look like a renamed copy.
   const own = vm.isIsolated && { shape: undefined }
-  const rest = { id: randomUUID(), kind: 'publish', details, isRestored: true } as const
-  const underway = details && !vm.isIsolated ? rest : undefined
+  const publishing = { id: randomUUID(), kind: 'publish', details, isRestored: true } as const
+  const underway = details && !vm.isIsolated ? publishing : undefined
   const schedule = vm.isIsolated ? undefined : parseDetails(given)?.schedule
   const fields = {
     ...recordFieldsOf(deployment),

@@ -13,7 +13,7 @@ import { applyOrder, applyUpdate, type Order, sealOf, verifyServices } from './a
 import { Change } from './change.ts'
 import { errorKindOf, giveUp, handleError } from './failure.ts'
 import { keepingLog } from './log.ts'
-import { applyRevert, publish } from './rollback.ts'
+import { applyRevert, publishAndEnd } from './rollback.ts'
 import { type ResumeStep, stepOnResume } from './states.ts'
 
 const RETRY_MS = 5_000
@@ -53,9 +53,9 @@ async function runStep(
       return await retryOnce(change, call, applyRevert)
     case 'publish-after-boot':
       await change.withEngine(call, async () => {})
-      return await retryOnce(change, call, publish)
+      return await retryOnce(change, call, publishAndEnd)
     case 'publish':
-      return await retryOnce(change, call, publish)
+      return await retryOnce(change, call, publishAndEnd)
   }
 }
 

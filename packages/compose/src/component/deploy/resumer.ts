@@ -19,7 +19,7 @@ interface Attempt {
 }
 
 /** Every node with a project's key tries, and the project's lock chooses one. */
-export class Finisher {
+export class Resumer {
   readonly #context: Context
   readonly #runGuarded: typeof resumeChange
   /** The running attempts, by project id. */
@@ -61,11 +61,11 @@ export class Finisher {
     const { clock, logger } = context
     try {
       using call = localCall(AbortSignal.any([yielded, stopped]), clock)
-      const finish = async (own: Call): Promise<void> => {
+      const resume = async (own: Call): Promise<void> => {
         const { guarded } = await context.records.get(name, own)
         await (guarded ? this.#runGuarded : resumeChange)(context, name, own)
       }
-      await withProjectLock(context, name, call, finish, 'fail')
+      await withProjectLock(context, name, call, resume, 'fail')
     } catch (error) {
       if (codeOf(error) === 'ERR_LEASE_HELD') return
       // The message may quote the Compose file.

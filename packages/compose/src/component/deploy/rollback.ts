@@ -39,7 +39,7 @@ export async function rollBack(
     vmDisks.rollBack(name, snapshot, { details, signal }),
   )
   await change.complete('rolling-back', call)
-  await publish(change, call)
+  await publishAndEnd(change, call)
   if ((await guestOf(context, change.record, call)).state !== 'stopped')
     await awaitBoot(context, change.record, call)
   return undo
@@ -67,12 +67,12 @@ export async function applyRevert(change: Change, call: Call): Promise<string[]>
     const isDone = (await engine.fingerprint(own)).revertTarget !== change.entry.revertTarget
     return isDone ? [] : (await engine.revert(own)).changes
   })
-  await publish(change, call)
+  await publishAndEnd(change, call)
   return changes
 }
 
 /** Makes the record, the ports and the names match the disk, and ends the change. */
-export async function publish(change: Change, call: Call): Promise<void> {
+export async function publishAndEnd(change: Change, call: Call): Promise<void> {
   const { context, record, entry } = change
   const details = parseDetails(entry.details)
   call.waitFor(`the gateways to publish the ports of ${record.name}`)

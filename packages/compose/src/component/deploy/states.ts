@@ -9,9 +9,11 @@
  *     restore.ts             publishing -> ended
  *
  * A command goes through these states in a straight line. If it is interrupted, its entry stays,
- * and any full node goes on from there (`resume.ts`). `failure.ts` handles the errors of both.
+ * and any full node goes on from there (`resume.ts`). `failure.ts` handles the errors of both. An
+ * update without newer images applies nothing, so it verifies while its entry says `preparing`.
  *
- * While it prepares, a deploy stores an undo point (`undo-point.ts`) and an order (`apply.ts`).
+ * While it prepares, a deploy stores an undo point (`undo-point.ts`) and an order (`apply.ts`),
+ * which is all that another node needs to apply it.
  * `call.isGuarded` marks a change that is one step of an unattended update (`guarded-update.ts`).
  */
 
@@ -36,7 +38,7 @@ export interface Entry {
   readonly isRestored?: boolean | undefined
 }
 
-/** The `step` that an entry stores in these states. The other states follow from its `kind`. */
+/** The `step` of an entry in these states: what is complete. Others follow from its `kind`. */
 export const STORED_STEPS = { applying: 'ordered', verifying: 'applied' } as const
 
 export function stateOf({ kind, step }: Entry): State {
@@ -110,11 +112,11 @@ export type ErrorKind = 'interruption' | 'not-ready' | 'other'
 export function stepOnError(
   { kind }: Entry,
   { error, isResumed }: { readonly error: ErrorKind; readonly isResumed: boolean },
-): 'leave' | 'give-up' | 'undo' | 'end' | 'end-unless-rolling-back' {
+): 'leave' | 'give-up' | 'undo' | 'fail' | 'fail-unless-rolling-back' {
   if (error === 'interruption' || (isResumed && error === 'not-ready')) return 'leave'
-  // A command's user sees the error, and decides. Without one, the network undoes the change.
+  // A command's user sees the error, and decides. If the command has gone, the change is undone.
   if (kind === 'deploy' || kind === 'update') return isResumed ? 'undo' : 'give-up'
-  return isResumed ? 'end' : 'end-unless-rolling-back'
+  return isResumed ? 'fail' : 'fail-unless-rolling-back'
 }
 
 /** Digests of the engine's containers, and of the version to which it would revert. */
@@ -130,6 +132,6 @@ export function hasTouchedServices(
 ): boolean {
   if (now === undefined || now.revertTarget !== undoPoint?.revertTarget) return true
   // After a deploy by an earlier release, the guest keeps no versions.
-  const keepsTarget = now.revertsTo === undefined || undoPoint?.replacesFailure === true
+  const targetHidesChanges = now.revertsTo === undefined || undoPoint?.replacesFailure === true
   return keepsTarget && now.containers !== undoPoint?.containers
 }

@@ -122,7 +122,7 @@ export async function retireUndoPoint(
   const record = await context.records.get(name, call)
   if (record.pending === undefined) return {}
   const now = await readFingerprint(context, record, call)
-  return { pending: undefined, previous: revertedDeployment(record, now) }
+  return { pending: undefined, previous: deploymentAfterRevert(record, now) }
 }
 
 /** Returns the deployment of the undo point, if that one was complete. */
@@ -139,13 +139,17 @@ export async function revertEntryOf(
   call: Call,
 ): Promise<JournalEntry> {
   const previous = await readDeployment(context, record, call)
-  const details = { ...(revertedDeployment(record, now) ?? previous), stage: 'deployed', previous }
+  const details = {
+    ...(deploymentAfterRevert(record, now) ?? previous),
+    stage: 'deployed',
+    previous,
+  }
   const isToNewer = now.revertsTo === 'newer'
   return { id: randomUUID(), kind: 'revert', details, revertTarget: now.revertTarget, isToNewer }
 }
 
 /** Returns the deployment that belongs to the version to which the engine would revert now. */
-function revertedDeployment(
+function deploymentAfterRevert(
   { pending, previous }: ProjectRecord,
   now: ProjectFingerprint | undefined,
 ): Deployment | undefined {

@@ -36,7 +36,7 @@ const LOG_LINES_MAX = 40
 const LOG_MS_MAX = 30_000
 
 /**
- * Begins a change, which the `Finisher` then runs. Resolves with the reason if it does not.
+ * Begins a change, which the `Resumer` then runs. Resolves with the reason if it does not.
  * @param refusal - if given, the change only reports the candidate with this cause, and rejects it
  */
 export async function beginGuarded(

@@ -73,9 +73,9 @@ describe('an interrupted change', () => {
 it.each([
   ['deploy', 'give-up', 'undo'],
   ['update', 'give-up', 'undo'],
-  ['rollback', 'end-unless-rolling-back', 'end'],
-  ['revert', 'end-unless-rolling-back', 'end'],
-  ['publish', 'end-unless-rolling-back', 'end'],
+  ['rollback', 'fail-unless-rolling-back', 'fail'],
+  ['revert', 'fail-unless-rolling-back', 'fail'],
+  ['publish', 'fail-unless-rolling-back', 'fail'],
 ] as const)('follows an error of a %s with %s, and with %s once resumed', (kind, first, later) => {
   const stepsOf = (isResumed: boolean): string[] =>
     (['interruption', 'not-ready', 'other'] as const).map((error) =>
