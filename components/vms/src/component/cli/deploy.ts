@@ -49,17 +49,17 @@ const EFFECTS = { live: 'needs no boot', boot: 'needs a boot', never: 'cannot be
 export async function deployManifest(
   manifest: ManifestText,
   options: DeployOptions,
-  given: CommandContext,
+  context: CommandContext,
 ): Promise<number> {
   const { vm: planned, warnings } = await readManifest(manifest, options)
   const vm = { ...planned, network: options.network }
-  const context = { ...given, paths: pathsOf(options) }
+  const atNode = { ...context, paths: pathsOf(options) }
   const deployment = { vm, warnings }
-  if (options.plan) return await showPlan(deployment, context)
-  const existing = await findVm(callOf(context), vm.name)
+  if (options.plan) return await showPlan(deployment, atNode)
+  const existing = await findVm(callOf(atNode), vm.name)
   return existing
-    ? await deployAgain(deployment, existing, options, context)
-    : await deployNew(deployment, options, context)
+    ? await deployAgain(deployment, existing, options, atNode)
+    : await deployNew(deployment, options, atNode)
 }
 
 function callOf(context: ActionContext): CallVms {
