@@ -7,7 +7,8 @@ import { PEER_DECLARATIONS } from './peer-declarations.ts'
 /** These implement transports, channels and the declarations, or use the protocols of libp2p. */
 const MACHINERY = /^(component|fabric|identity|interface|simulator)\/|^rhizomorph\/src\/[^/]+$/
 /** These serve the members of a program's own store, and run in no node. */
-const OUTSIDE_NODES = /^(spores\/src\/store\/|ram\/src\/replicated\/|storage\/src\/open-storage\/)/
+const OUTSIDE_NODES =
+  /^(spores\/src\/standalone\/|ram\/src\/replicated\/|storage\/src\/open-storage\/)/
 const SOURCES = [...readSources()]
   .filter(([file]) => !MACHINERY.test(file) && !OUTSIDE_NODES.test(file))
   .map(([file, code]) => ({ file, code: withoutComments(code) }))
