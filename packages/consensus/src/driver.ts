@@ -77,7 +77,7 @@ export class Driver {
     this.#platform = platform
     this.#listener = listener
     this.#genesis = genesis
-    this.#alarm = new Alarm(deps.clock, () => this.#wake())
+    this.#alarm = new Alarm(() => this.#wake(), deps.clock)
     this.#config = { crypto, self, voteSigner: deps.votes.signer, viewMs }
     this.replica = new Replica(this.#config, new Ledger(crypto, genesis))
     this.history = new History(crypto, deps.votes, () => this.replica.ledger.roster)

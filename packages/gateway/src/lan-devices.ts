@@ -127,7 +127,7 @@ class HeldCard implements LanDevice {
     const { link, mac, lasts } = init
     this.#deps = deps
     this.#init = init
-    this.#alarm = new Alarm(deps.clock, () => this.#put([]))
+    this.#alarm = new Alarm(() => this.#put([]), deps.clock)
     this.#mac = parseMac(mac)
     this.#machineMac = parseMac(link.mac)
     const holding = { epoch: lasts?.epoch, wasHeld: true }

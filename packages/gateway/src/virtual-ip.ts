@@ -131,7 +131,7 @@ export class CardVirtualIp implements VirtualIp {
     const { link, address, mac, lasts, wasHeld } = init
     this.#deps = deps
     this.#init = init
-    this.#alarm = new Alarm(deps.clock, () => this.#tick())
+    this.#alarm = new Alarm(() => this.#tick(), deps.clock)
     this.#address = addressOf(address)
     this.#mtu = link.mtu ?? Infinity
     this.#machineMac = parseMac(link.mac)

@@ -214,7 +214,7 @@ function reasonOfFailure(signal: AbortSignal | undefined): RefusalReason {
 async function closeRefused(clock: Clock, stream: MessageStream, error: Error): Promise<void> {
   if (stream.status !== 'open') return
   // This fails if the stream was already closing. The abort ends it in any case.
-  await settleWithin(clock, REFUSED_CLOSE_MS, stream.close())
+  await settleWithin(REFUSED_CLOSE_MS, stream.close(), clock)
   stream.abort(error)
 }
 

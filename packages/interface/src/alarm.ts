@@ -1,4 +1,5 @@
 import type { Clock, MonotonicMs } from './base.ts'
+import { createSystemClock } from './system-clock.ts'
 
 /** One resettable timer, for the next deadline of a state machine. It is unset when it rings. */
 export class Alarm implements Disposable {
@@ -8,7 +9,7 @@ export class Alarm implements Disposable {
   #cancel: (() => void) | undefined
   #isDisposed = false
 
-  constructor(clock: Pick<Clock, 'schedule'>, ring: () => void) {
+  constructor(ring: () => void, clock: Pick<Clock, 'schedule'> = createSystemClock()) {
     this.#clock = clock
     this.#ring = ring
   }

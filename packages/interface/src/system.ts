@@ -5,70 +5,19 @@
  */
 import { randomBytes, randomInt } from 'node:crypto'
 import { addAbortListener } from 'node:events'
-import type { Clock, MonotonicMs, Random } from './base.ts'
-import { createUptimeReader } from './uptime.ts'
+import type { Clock, Random } from './base.ts'
+import { createSystemClock } from './system-clock.ts'
 
 export { Alarm } from './alarm.ts'
 export { moveToBackground } from './background-process.ts'
 export { findProgram, missingPrograms, programDirectories } from './find-program.ts'
 export { guestNice } from './guest-nice.ts'
 export { PendingRequests } from './pending-requests.ts'
+export { createClockOver, createSystemClock, createUptimeClock } from './system-clock.ts'
 export { readThreadTimes, type ThreadTimes } from './thread-times.ts'
 
-/** The maximum delay of `setTimeout`. A longer one would fire immediately. */
-const TIMEOUT_MS_MAX: number = 2 ** 31 - 1
 /** The maximum bound of `Random.below`. */
 const BOUND_MAX: number = 2 ** 32
-/** Linux reports its uptime in hundredths of a second. */
-const UPTIME_STEP_MS = 10
-
-/**
- * Creates a {@link Clock} based on `performance.now()`. It pauses during suspend, which is
- * acceptable for handshakes, sessions and retries. Pending timers keep the process alive.
- */
-export function createSystemClock(): Clock {
-  return createClockOver(() => performance.now())
-}
-
-/**
- * Creates a clock of the time since boot, including suspend, during which leases must expire. On
- * Linux it is at most 25 ms behind CLOCK_BOOTTIME, without native code.
- *
- * @param uptimeSeconds - called at most once per millisecond
- */
-export function createUptimeClock(uptimeSeconds: () => number = createUptimeReader()): Clock {
-  let offsetMs = -Infinity
-  let askedAt: number | undefined
-  return createClockOver(() => {
-    // The wall clock advances during suspend.
-    const unixMs = Date.now()
-    if (unixMs !== askedAt) {
-      askedAt = unixMs
-      const foundMs = uptimeSeconds() * 1_000 - performance.now()
-      if (foundMs > offsetMs + UPTIME_STEP_MS) offsetMs = foundMs
-    }
-    return performance.now() + offsetMs
-  })
-}
-
-/** Creates a clock that reads the time from `now` and uses Node's timers. */
-export function createClockOver(now: () => MonotonicMs): Clock {
-  return {
-    now,
-    unixMs: () => Date.now(),
-    schedule(at, callback) {
-      if (Number.isNaN(at)) throw new RangeError('at must be a time, got NaN')
-      let timer: NodeJS.Timeout | undefined
-      const arm = (): void => {
-        // Node truncates delays to milliseconds and may fire early, so round up and check again.
-        const wait = Math.min(Math.max(0, Math.ceil(at - now())), TIMEOUT_MS_MAX)
-        timer = setTimeout(() => (now() < at ? arm() : callback()), wait)
-      }
-      arm()
-      return () => clearTimeout(timer)
-    },
-  }
-}
 
 /** Creates a random source from the system's CSPRNG. `fork` ignores its name. */
 export function createSystemRandom(): Random {
@@ -123,9 +72,9 @@ export async function pause(
 
 /** Resolves with the result of `work`, or with undefined if it fails or takes longer than `ms`. */
 export async function settleWithin<Result>(
-  clock: Clock,
   ms: number,
   work: Promise<Result>,
+  clock: Clock = createSystemClock(),
 ): Promise<Result | undefined> {
   const { promise, resolve } = Promise.withResolvers<Result | undefined>()
   const giveUp = (): void => resolve(undefined)

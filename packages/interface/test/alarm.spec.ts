@@ -8,7 +8,7 @@ it('an alarm has at most one timer, and none after its disposal', () => {
     return () => timers.delete(at)
   }
   const rung: number[] = []
-  const alarm: Alarm = new Alarm({ schedule }, () => rung.push(alarm.at))
+  const alarm: Alarm = new Alarm(() => rung.push(alarm.at), { schedule })
   const after = (_: void): number[] => [...timers.keys()]
   expect(after(alarm.set(20))).toEqual([20])
   expect(after(alarm.advance(30))).toEqual([20])

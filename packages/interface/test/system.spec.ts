@@ -139,7 +139,7 @@ describe('retry', () => {
 
 it('settleWithin gives the result, or undefined for a failure and for a late one', async () => {
   const clock = createSystemClock()
-  expect(await settleWithin(clock, 60_000, Promise.resolve(1))).toBe(1)
-  expect(await settleWithin(clock, 60_000, Promise.reject(new Error('no')))).toBeUndefined()
-  expect(await settleWithin(clock, 1, new Promise(() => {}))).toBeUndefined()
+  expect(await settleWithin(60_000, Promise.resolve(1), clock)).toBe(1)
+  expect(await settleWithin(60_000, Promise.reject(new Error('no')), clock)).toBeUndefined()
+  expect(await settleWithin(1, new Promise(() => {}), clock)).toBeUndefined()
 })

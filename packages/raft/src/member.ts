@@ -77,7 +77,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     this.#deps = deps
     this.#config = config
     this.#logger = logger
-    this.#alarm = new Alarm(clock, () => this.#turn())
+    this.#alarm = new Alarm(() => this.#turn(), clock)
     this.#relay = deps.thirdVoter && new WitnessRelay(deps.thirdVoter)
     const { group } = config
     this.#inbox = new PeerInbox({

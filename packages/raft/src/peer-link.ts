@@ -202,8 +202,9 @@ export class PeerLinks {
     const controller = new AbortController()
     queue.abort = controller
     const { clock, transport, group } = this.#deps
-    using idle = new Alarm(clock, () =>
-      controller.abort(new Error(`no chunk was acknowledged in ${CHUNK_TIMEOUT_MS} ms`)),
+    using idle = new Alarm(
+      () => controller.abort(new Error(`no chunk was acknowledged in ${CHUNK_TIMEOUT_MS} ms`)),
+      clock,
     )
     const renew = (): void => idle.set(clock.now() + CHUNK_TIMEOUT_MS)
     renew()

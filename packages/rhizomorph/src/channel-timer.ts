@@ -15,7 +15,7 @@ export class ChannelTimer {
   #postponements = 0
 
   constructor(clock: Pick<Clock, 'schedule'>, fire: () => void) {
-    this.#alarm = new Alarm(clock, fire)
+    this.#alarm = new Alarm(fire, clock)
   }
 
   /** Sets the deadline, or removes it. */

@@ -76,7 +76,7 @@ export class SimCaller implements LeaderSource {
     this.#deps = deps
     const { clock, random, incarnation } = deps.host
     this.#search = new LeaderSearch(random.fork('search'))
-    this.#timer = new Alarm(clock, () => this.#tick())
+    this.#timer = new Alarm(() => this.#tick(), clock)
     this.#lastId = incarnation * ASKS_OF_ONE_LIFE
   }
 

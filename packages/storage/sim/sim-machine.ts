@@ -82,7 +82,7 @@ export class SimMachine {
   constructor(stage: Stage, node: NodeId) {
     this.#stage = stage
     this.node = node
-    this.#alarm = new Alarm(stage.clock, () => this.step({ type: 'tick' }))
+    this.#alarm = new Alarm(() => this.step({ type: 'tick' }), stage.clock)
   }
 
   get hasFailed(): boolean {

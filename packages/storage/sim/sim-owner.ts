@@ -52,7 +52,7 @@ export class SimOwner {
     const epoch = (this.#epoch = ++cluster.epoch)
     const config = { ...SIZES, self, epoch, record, slowMs: SLOW_MS, unixOffsetMs: 0 }
     this.#core = new Owner(config, clock.now())
-    this.#alarm = new Alarm(clock, () => this.#step({ type: 'tick' }))
+    this.#alarm = new Alarm(() => this.#step({ type: 'tick' }), clock)
     this.begin({ type: 'open' }, () => {
       this.isOpen = true
       cluster.coverage.hit('opened')

@@ -163,7 +163,7 @@ export class ArchiveExchange {
   #watch(channel: BulkChannel, signal?: AbortSignal) {
     const { clock } = this.#deps
     const end = (): void => channel.abort(new NotReadyError('the transfer has stopped'))
-    const silence = new Alarm(clock, end)
+    const silence = new Alarm(end, clock)
     silence.set(clock.now() + SILENCE_MS_MAX)
     signal?.addEventListener('abort', end)
     return {

@@ -127,7 +127,7 @@ export class ComponentSlot {
     const { clock } = this.#deps
     this.#run.abort(new Error(`${this.component.name} ends`))
     if (this.phase === 'starting')
-      await settleWithin(clock, LATE_START_MS_MAX, Promise.resolve(this.#started))
+      await settleWithin(LATE_START_MS_MAX, Promise.resolve(this.#started), clock)
     const { running } = this
     if (running !== undefined) {
       this.phase = 'ending'

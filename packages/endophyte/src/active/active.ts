@@ -407,7 +407,7 @@ export class ActiveVm {
 
   async #keep(): Promise<void> {
     // A guest whose state cannot be saved ends, as it does under any other lease.
-    this.#kept = await settleWithin(this.#deps.clock, SAVE_MS_MAX, this.#save())
+    this.#kept = await settleWithin(SAVE_MS_MAX, this.#save(), this.#deps.clock)
   }
 
   /** Pauses the guest of a host that is ending, and returns what is needed to resume it. */
@@ -424,7 +424,7 @@ export class ActiveVm {
   async #endGuest(reason: Error | undefined): Promise<void> {
     const { machine, lease, clock } = this.#deps
     const stopped = machine.stop()
-    if (reason instanceof DiskError) await settleWithin(clock, KILL_MS_MAX, stopped)
+    if (reason instanceof DiskError) await settleWithin(KILL_MS_MAX, stopped, clock)
     else await stopped
     await releaseLease(lease, clock)
     this.#end.resolve(reason)

@@ -77,7 +77,7 @@ export class GroupCaller implements LeaderSource {
     checkRange('timeoutMs', this.#timeoutMs, [1, Number.MAX_SAFE_INTEGER])
     const batchesMax = init.batchesMax ?? BATCHES_UNDER_WAY
     checkRange('batchesMax', batchesMax, [1, Number.MAX_SAFE_INTEGER])
-    this.#timer = new Alarm(clock, () => this.#tick())
+    this.#timer = new Alarm(() => this.#tick(), clock)
     const arm = (at: MonotonicMs): void => this.#timer.advance(at)
     this.#finder = new LeaderFinder({
       clock,

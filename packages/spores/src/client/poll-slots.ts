@@ -13,7 +13,7 @@ export class PollSlots {
   constructor(clock: Clock, max: number) {
     this.#clock = clock
     this.#left = max
-    this.#timer = new Alarm(clock, () => [...this.#waiting].forEach((resolve) => resolve()))
+    this.#timer = new Alarm(() => [...this.#waiting].forEach((resolve) => resolve()), clock)
   }
 
   /**

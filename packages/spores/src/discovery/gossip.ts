@@ -110,7 +110,7 @@ export class Gossip extends TypedTarget<GossipEvents> implements Disposable {
     const { transport, isMember = () => true, clock, random } = withClockAndRandom(deps)
     this.#deps = { ...deps, clock }
     this.#network = network
-    this.#alarm = new Alarm(clock, () => this.#step({ type: 'tick' }))
+    this.#alarm = new Alarm(() => this.#step({ type: 'tick' }), clock)
     this.#crypto = deps.crypto ?? createCrypto()
     this.#content = this.#changed(EMPTY, content ?? {})
     this.#core = new GossipCore(

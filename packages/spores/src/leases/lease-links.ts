@@ -58,7 +58,7 @@ export class LeaseLinks {
 
   constructor(deps: LeaseLinksDeps) {
     this.#deps = deps
-    this.#timer = new Alarm(deps.clock, () => this.#evictSilent())
+    this.#timer = new Alarm(() => this.#evictSilent(), deps.clock)
     const { transport, loop } = deps
     const { signal } = this.#ended
     const onMessage = ({ from, message }: { from: NodeId; message: Uint8Array }): void =>

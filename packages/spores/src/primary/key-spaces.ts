@@ -158,7 +158,7 @@ export class KeySpaces implements SpacesObserver {
     if (isStale && this.#caughtUp === replica) return
     const { clock } = this.#deps
     const outcome = new Promise((resolve) => replica.raft.whenReadable(resolve))
-    const isReadable = (await settleWithin(clock, CALL_TIMEOUT_MS, outcome)) === 'readable'
+    const isReadable = (await settleWithin(CALL_TIMEOUT_MS, outcome, clock)) === 'readable'
     if (!isReadable || replica !== this.#deps.replica()) {
       throw new KeyValueUnavailableError('no majority confirms that this replica is current')
     }

@@ -53,7 +53,7 @@ export class ReplicaServer implements LocalServer {
     this.#deps = deps
     this.#raft = raft
     this.#onTick = onTick
-    this.#timer = new Alarm(clock, () => this.#tick())
+    this.#timer = new Alarm(() => this.#tick(), clock)
     this.#server = new PrimaryServer(parts, {
       propose: (command, bytes, settle) => {
         raft.submit(bytes ?? encodeCommand(command), (outcome) => {

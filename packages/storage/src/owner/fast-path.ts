@@ -58,7 +58,7 @@ export class NativeFastPath implements FastPath {
     const { thread, clock, lease } = deps
     this.#deps = deps
     this.#init = init
-    this.#alarm = new Alarm(clock, () => (this.#delegation ? this.#extend() : this.#giveUp()))
+    this.#alarm = new Alarm(() => (this.#delegation ? this.#extend() : this.#giveUp()), clock)
     this.#front = thread.add(
       (name) => thread.loop.addFront(name),
       () => this.#poll(),

@@ -98,7 +98,7 @@ export class OwnerDriver {
     this.#self = init.self
     const unixOffsetMs = clock.unixMs() - clock.now()
     this.#core = new Owner({ ...init, ...sizes, epoch: lease.epoch, unixOffsetMs }, clock.now())
-    this.#tick = new Alarm(clock, () => this.#step({ type: 'tick' }))
+    this.#tick = new Alarm(() => this.#step({ type: 'tick' }), clock)
   }
 
   get record(): VolumeRecord {

@@ -52,7 +52,7 @@ export class ReplicaHost {
       name,
       core: new ReplicaCore(this.#init.boot, REGION_BYTES),
       files: new ReplicaFolder(this.#deps, join(this.#init.folder, name)),
-      alarm: new Alarm(this.#deps.clock, () => this.#step(kept, { type: 'tick' })),
+      alarm: new Alarm(() => this.#step(kept, { type: 'tick' }), this.#deps.clock),
       sessions: new Map(),
       bypassing: 0,
     }

@@ -144,8 +144,9 @@ class BlobSource {
   constructor({ clock, channels }: BlobFetcherDeps, node: NodeId, onEnd: () => void) {
     this.#clock = clock
     this.#onEnd = onEnd
-    this.#silence = new Alarm(clock, () =>
-      this.end(new Error(`no response in ${SILENCE_MS_MAX} ms`)),
+    this.#silence = new Alarm(
+      () => this.end(new Error(`no response in ${SILENCE_MS_MAX} ms`)),
+      clock,
     )
     this.#sent = withTimeout({ clock, ms: SILENCE_MS_MAX, signal: this.#ended.signal }, (signal) =>
       channels.open(node, `${BLOBS_PREFIX}1`, { signal }),

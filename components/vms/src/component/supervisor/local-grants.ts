@@ -45,7 +45,7 @@ export class LocalGrants implements Disposable {
     this.#placement = placement
     this.#deps = deps
     this.#hosts = hosts
-    this.#alarm = new Alarm(deps.clock, () => this.#check())
+    this.#alarm = new Alarm(() => this.#check(), deps.clock)
     this.#ledger = new MemoryLedger(deps.membership.node)
     this.#served = [
       CLAIMS.serve(deps, ({ id, claim }, { from }) => ({ grant: this.#grant(id, claim, from) })),
