@@ -58,7 +58,7 @@ export async function attachByNbd<Volume extends BlockVolume & { readonly contin
     continuity,
     ...nbdAddressOf({ path, exportName: id }),
     [Symbol.asyncDispose]: async () => {
-      fastPath?.stopDelegating()
+      fastPath?.resign()
       await server.stop()
       fastPath?.close()
       await rmdir(join(folder, name)).catch(() => {}) // A successor may be using it.

@@ -71,7 +71,7 @@ export class NativeFastPath implements FastPath {
   }
 
   /** Stops taking delegations. All requests are passed on until their connections end. */
-  stopDelegating(): void {
+  resign(): void {
     this.#giveUp()
     if (this.#delegation) this.#deps.driver.recall()
     this.#notBefore = Infinity
@@ -81,7 +81,7 @@ export class NativeFastPath implements FastPath {
 
   /** Frees the fast path. Call it after the last connection has ended. */
   close(): void {
-    this.stopDelegating()
+    this.resign()
     this.#deps.thread.remove(this.#front)
   }
 
