@@ -133,5 +133,5 @@ export function hasTouchedServices(
   if (now === undefined || now.revertTarget !== undoPoint?.revertTarget) return true
   // After a deploy by an earlier release, the guest keeps no versions.
   const targetHidesChanges = now.revertsTo === undefined || undoPoint?.replacesFailure === true
-  return keepsTarget && now.containers !== undoPoint?.containers
+  return targetHidesChanges && now.containers !== undoPoint?.containers
 }
