@@ -159,7 +159,7 @@ const definition = z.object({
   setAsideFolderIds: z.array(storageId).optional(),
   /** The hosts of those directories, until each has said that its host process has ended. */
   formerHosts: z.array(node).optional(),
-  /** A change of `survive` that is in progress. `core/conversion.ts` explains its fields. */
+  /** A change of `survive` that is in progress. `core/disks/conversion.ts` has its fields. */
   conversion: z
     .object({
       id: storageId,

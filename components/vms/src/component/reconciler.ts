@@ -88,7 +88,7 @@ export class VmReconciler {
   #startAndEndHosts(all: readonly VmDefinition[], hosted: readonly VmDefinition[]): void {
     const { definitions, supervisor, health, idleDisks } = this.#parts
     const { hosts } = supervisor
-    const free = all.filter((one) => !idleDisks.isOpen(one) && !health.isDiskOpen(one))
+    const free = all.filter((one) => !idleDisks.isOpen(one) && !health.copies.isOpen(one))
     this.#awaitsDisk = free.length < all.length
     this.#formerCopies ??= all.flatMap((vm) => (isTestCopy(vm.name) && !vm.isStopped ? vm.id : []))
     const needed: VmDefinition[] = []

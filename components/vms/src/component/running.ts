@@ -8,7 +8,7 @@ import {
 } from '@mycelium/lan'
 import { resume, vmConvertAndChange } from './conversion/converter.ts'
 import { createConversions } from './conversion/running.ts'
-import type { CommandInput, VM_COMMANDS } from './commands.ts'
+import type { VM_COMMANDS } from './commands.ts'
 import { costMetrics, vmMetrics } from '../core/describe/vm-figures.ts'
 import type { COST_COMMANDS } from './costs/commands.ts'
 import { vmConsole, vmCosts, vmList, vmShow } from './handlers/show.ts'
@@ -24,7 +24,7 @@ import { updateAdvice } from './images/system-age.ts'
 import { createVmSystems } from './conversion/vm-systems.ts'
 import { placementHooks, startRebalancer } from './moves/running.ts'
 import { vmAcceptLoss, vmDeleteCopy } from './older-copies/handlers.ts'
-import { type OlderCopiesDeps, serveOlderCopies } from './older-copies/peer-rpc.ts'
+import { serveOlderCopies } from './older-copies/peer-rpc.ts'
 import { reachVm } from './handlers/reach-vm.ts'
 import { createRenewal } from './upgrade/running.ts'
 import type { SCREEN_COMMANDS } from './screen/commands.ts'
@@ -38,7 +38,6 @@ import { vmFailover } from './handlers/migrate.ts'
 import { vmProtect, vmRules } from './handlers/protect.ts'
 import type { VmsOfNode } from './vms-of-node.ts'
 import { vmVerify } from './handlers/verify.ts'
-import type { VmLockDeps } from './leases/vm-lock.ts'
 import type { VmManagerDeps } from './context.ts'
 import { VmManager } from './vm-manager.ts'
 
@@ -49,10 +48,9 @@ type RunningVms = Providing<
 
 /** Creates the `vms` component: the VM manager, the private ports and the command handlers. */
 export function createVms(context: VmManagerDeps, config: ConfigOf<VmsShape>): RunningVms {
-  const costs: CostRecorder = new CostRecorder(context, {
-    vms: () => (vms.areKnown ? vms.definitions.all : undefined),
-    hosts: () => context.hosting.hosts,
-  })
+  const hosts = () => context.hosting.hosts
+  const known = () => (vms.areKnown ? vms.definitions.all : undefined)
+  const costs: CostRecorder = new CostRecorder(context, { vms: known, hosts })
   const vms: VmManager = new VmManager(context, {
     ...config,
     followVolume: costs.followVolume,
@@ -63,8 +61,9 @@ export function createVms(context: VmManagerDeps, config: ConfigOf<VmsShape>): R
   const snapshots = createSnapshots(context, vms, config.vmScrubDays)
   const vmSystems = createVmSystems(converter)
   const renewal = createRenewal(context, vms)
-  const olderCopies = createOlderCopies({ ...context, vms, stopped: converter.stopped })
-  const advice = createAdvice(context)
+  const copyDeps = { ...context, vms, stopped: converter.stopped }
+  const olderCopies = serveOlderCopies(copyDeps)
+  const advice = new HostAdvice({ ...context, self: context.membership.node, hosts })
   const ports = createPrivatePorts(context, vms)
   const screens = new Screens(context, vms)
   const connectVm: VmsOfNode['connectVm'] = (...given) => ports.connect(...given)
@@ -92,7 +91,8 @@ export function createVms(context: VmManagerDeps, config: ConfigOf<VmsShape>): R
         return await migrate({ ...context, ...converter }, input, options)
       }),
       'vm.scrub': handler((_, { name }, options) => snapshots.scrub(name, options)),
-      ...olderCopies.handlers,
+      'vm.accept-loss': handler((_, input, options) => vmAcceptLoss(copyDeps, input, options)),
+      'vm.delete-copy': handler((_, input, options) => vmDeleteCopy(copyDeps, input, options)),
     },
     ...drainHooksOf({ vms, clock: context.clock, workload: context.workload }),
     ...shutdownHookOf(context.clock, vms),
@@ -168,29 +168,6 @@ function handlerMakerOf(context: VmManagerDeps, vms: VmManager) {
         await vms.untilKnown(options)
         return await ask(vms, input, options)
       })
-}
-
-function createOlderCopies(deps: OlderCopiesDeps & VmLockDeps) {
-  const handler = handlerMakerOf(deps, deps.vms)
-  const served = serveOlderCopies(deps)
-  return {
-    handlers: {
-      'vm.accept-loss': handler((_, input: CommandInput<'vm.accept-loss'>, options) =>
-        vmAcceptLoss(deps, input, options),
-      ),
-      'vm.delete-copy': handler((_, input: CommandInput<'vm.delete-copy'>, options) =>
-        vmDeleteCopy(deps, input, options),
-      ),
-    },
-    [Symbol.dispose]: () => served[Symbol.dispose](),
-  }
-}
-
-function createAdvice({ clock, membership, directory, hosting }: VmManagerDeps): HostAdvice {
-  return new HostAdvice({
-    ...{ clock, directory, self: membership.node },
-    hosts: () => hosting.hosts,
-  })
 }
 
 function createPrivatePorts(context: VmManagerDeps, vms: VmManager): PrivatePorts {

@@ -200,7 +200,7 @@ export class VmManager implements AsyncDisposable {
       stateChanged: (name, state) => health.hostChanged(name, state),
     })
     this.#supervisor = this.#ends.use(supervisor)
-    this.#ends.use(health).start()
+    this.#ends.use(health.copies).start()
     const repair = this.#ends.use(this.#createRepair(definitions))
     await supervisor.start()
     const gateway = this.#ends.use(this.own)
@@ -264,13 +264,10 @@ export class VmManager implements AsyncDisposable {
     const { clock, logger, membership } = this.#deps
     const { placement } = this
     return new HostRepair({
-      ...{ clock, logger, self: membership.node },
+      ...{ clock, logger, placement, self: membership.node },
       isReachable: (node) => isReachable(this.#deps, node),
       view: (name) => this.leases.view(name),
       ask: ({ name, hosts }) => this.survey.ask(name, hosts),
-      plan: (vm, lost) => placement.plan(vm, lost),
-      withDrains: (vm, lost) => placement.withDrains(vm, lost),
-      unfitFor: (vm) => placement.unfitFor(vm),
       canBoot: (vm) => this.health.canBoot(vm),
       lacksDisk: async (vm) => isDiskOutOfReach(vm, await placement.candidates(vm)),
       gatewaysOf: (vm) => usableGateways(vm, this.gateways, definitions.used),

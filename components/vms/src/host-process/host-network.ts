@@ -1,12 +1,17 @@
 import { generateKeyPairSync } from 'node:crypto'
 import type { EndophyteHostDeps } from '@mycelium/endophyte'
 import { createVmPort, type GatewaysVmPort } from '@mycelium/gateway'
-import type { BulkChannel, Clock, MonotonicMs, NodeId, Random } from '@mycelium/interface'
+import type { BulkChannel, BulkChannelProvider, Clock, NodeId, Random } from '@mycelium/interface'
 import type { NodeChannels, NodeChannelsInit, UnixChannels } from '@mycelium/rhizomorph'
 import { createPrimaryLeases } from '@mycelium/spores'
-import type { FromHost, HostSetup, Surroundings, ToHost } from '../host-protocol/host-wire.ts'
+import {
+  DAEMON,
+  type FromHost,
+  type HostSetup,
+  type Surroundings,
+  type ToHost,
+} from '../host-protocol/host-wire.ts'
 import { leaseReleasePurpose, leasesPurpose } from '../host-protocol/purposes.ts'
-import { DaemonChannels } from './daemon-channels.ts'
 import { createHostLinks } from './host-links.ts'
 import { LeaseRelease } from './lease-release.ts'
 import { PeerWatches } from './peer-watches.ts'
@@ -31,11 +36,11 @@ type OpenNetwork = Pick<EndophyteHostDeps, 'leases' | 'channels' | 'watchPeer' |
 
 /** The connections of a host process to the voters, the gateways and the other hosts of its VM. */
 export class HostNetwork implements AsyncDisposable {
+  readonly watches: PeerWatches
   readonly #deps: HostNetworkDeps
   readonly #vm: string
   readonly #key = generateKeyPairSync('ed25519')
   readonly #parts = new AsyncDisposableStack()
-  readonly #watches: PeerWatches
   #transports: { readonly node: RelayedTransport; readonly vm: RelayedTransport } | undefined
   #links: readonly NodeChannels[] = []
   #hosts: NodeChannels | undefined
@@ -50,7 +55,7 @@ export class HostNetwork implements AsyncDisposable {
   constructor(deps: HostNetworkDeps, vm: string) {
     this.#deps = deps
     this.#vm = vm
-    this.#watches = new PeerWatches(deps.clock)
+    this.watches = new PeerWatches(deps.clock)
   }
 
   /** The key that the daemon certifies for the links, as PEM. */
@@ -93,7 +98,7 @@ export class HostNetwork implements AsyncDisposable {
         ? this.#parts.use(createVmPort({ channels: daemons, clock }, { vm: this.#vm, gateways }))
         : undefined
     this.#port = port
-    const watchPeer = this.#watches.detectorOver(leaseRelease)
+    const watchPeer = this.watches.detectorOver(leaseRelease)
     return { leases, channels: hosts, watchPeer, leaseRelease, ...(port && { port }) }
   }
 
@@ -118,16 +123,6 @@ export class HostNetwork implements AsyncDisposable {
     this.#voters?.setVoters(keepers)
     this.#leaseRelease?.setPeers(peers)
     if (gateways?.length) this.#port?.setGateways(gateways)
-  }
-
-  /** See {@link PeerWatches.setHeard}. */
-  setHeard(nodes: readonly NodeId[]): void {
-    this.#watches.setHeard(nodes)
-  }
-
-  /** See {@link PeerWatches.silentSince}. */
-  silentSince(node: NodeId): MonotonicMs {
-    return this.#watches.silentSince(node)
   }
 
   /** Takes the response to a request that the daemon has relayed. */
@@ -162,7 +157,7 @@ export class HostNetwork implements AsyncDisposable {
   async #openLinks(
     setup: HostSetup,
     surroundings: () => Surroundings,
-  ): Promise<{ readonly daemons: DaemonChannels; readonly hosts: NodeChannels }> {
+  ): Promise<{ readonly daemons: BulkChannelProvider; readonly hosts: NodeChannels }> {
     const { clock, random, near, reporter, tell } = this.#deps
     const { self, survive, ttlMs } = setup
     const relayed = { self, nextId: () => ++this.#lastId, tell }
@@ -176,9 +171,17 @@ export class HostNetwork implements AsyncDisposable {
     const { far, hosts } = createHostLinks({ clock, random, ...own, surroundings }, setup)
     this.#links = [far, hosts]
     this.#hosts = hosts
-    this.#watches.slowDown(this.#links, { hasMemory: survive === undefined, ttlMs })
+    this.watches.slowDown(this.#links, { hasMemory: survive === undefined, ttlMs })
     await hosts.start()
-    return { daemons: new DaemonChannels({ self, near, far }), hosts }
+    const daemons: BulkChannelProvider = {
+      // This node's daemon is reached over a Unix socket, and the others over the network.
+      open: (node, ...rest) =>
+        node === self ? near.open(DAEMON, ...rest) : far.open(node, ...rest),
+      accept: () => {
+        throw new TypeError('daemons open no channels to hosts')
+      },
+    }
+    return { daemons, hosts }
   }
 
   #credentialsOf({ certificate }: HostSetup): NodeChannelsInit['credentials'] {

@@ -137,7 +137,7 @@ class HostProcess implements AsyncDisposable {
         // The daemon is down, which does not affect the guest.
       }
       this.#control = undefined
-      this.#network.setHeard([])
+      this.#network.watches.setHeard([])
       this.#turns.setQueue(false)
       this.#commands.cancelVerify()
       this.#guest?.governor?.answered([])
@@ -199,7 +199,7 @@ class HostProcess implements AsyncDisposable {
         this.#begin()
         break
       case 'heard':
-        this.#network.setHeard(message.nodes)
+        this.#network.watches.setHeard(message.nodes)
         break
       case 'stalled':
         this.#guest?.host.reportStall(message.ms)
@@ -316,7 +316,7 @@ class HostProcess implements AsyncDisposable {
       ...{ vm: this.#vm, setup, near, reporter: this.#reporter, leaseRelease },
       ...{ turns: this.#turns, copyTurns: this.#copyTurns },
       peers: () => this.#surroundings?.peers ?? [],
-      silentSince: (node) => this.#network.silentSince(node),
+      silentSince: (node) => this.#network.watches.silentSince(node),
       volumeBytes: () => this.#control && this.#surroundings?.volumeBytes,
       daemonPid: () => this.#surroundings?.daemonPid,
       tell: (message) => this.#tell(message),

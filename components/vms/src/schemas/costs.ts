@@ -1,4 +1,4 @@
-/** The schemas of `core/cost-history.ts`, which explains their fields. */
+/** The schemas of `core/costs/cost-history.ts`, which explains their fields. */
 import * as z from 'zod'
 import { SLOT_MS, SLOTS_MAX } from '../core/costs/cost-history.ts'
 

@@ -1,4 +1,4 @@
-/** The schemas of `core/memory-claims.ts`, for daemons and host processes. */
+/** The schemas of `core/memory/memory-claims.ts`, for daemons and host processes. */
 import type { NodeId } from '@mycelium/interface'
 import * as z from 'zod'
 

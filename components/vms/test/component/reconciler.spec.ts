@@ -18,7 +18,7 @@ function createReconciler(all: readonly VmDefinition[], bootOrder: readonly stri
       },
       ensureHosts: (vms: VmDefinition[]) => vms.forEach(({ name }) => wanted.add(name)),
     },
-    health: { ...idle, isDiskOpen: () => false },
+    health: { ...idle, copies: { isOpen: () => false } },
     idleDisks: { isOpen: () => false },
     ...{ repair: idle, gateway: idle, userData: idle, sweeper: idle, nodes: {} },
   }

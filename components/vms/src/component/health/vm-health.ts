@@ -33,19 +33,16 @@ interface Checks {
 }
 
 /** Checks the disks, images and QEMUs of the VMs that this node hosts, running or stopped. */
-export class VmHealth implements AsyncDisposable {
+export class VmHealth {
+  /** Repairs the disks of stopped VMs. The owner of this object starts and stops it. */
+  readonly copies: DiskCopies
   readonly #deps: VmHealthDeps
-  readonly #copies: DiskCopies
   /** The checks, by VM id. */
   readonly #checks = new Map<string, Checks>()
 
   constructor(deps: VmHealthDeps) {
     this.#deps = deps
-    this.#copies = new DiskCopies(deps)
-  }
-
-  start(): void {
-    this.#copies.start()
+    this.copies = new DiskCopies(deps)
   }
 
   get faults(): readonly Finding[] {
@@ -72,7 +69,7 @@ export class VmHealth implements AsyncDisposable {
   /** Begins the checks that are due. Call it at each change, and at {@link nextCheckAt}. */
   reconcile(hosted: readonly VmDefinition[]): void {
     const { clock, hostState } = this.#deps
-    this.#copies.follow(hosted)
+    this.copies.follow(hosted)
     for (const { vm: known } of this.#checks.values()) {
       const isSame = (vm: VmDefinition): boolean =>
         vm.id === known.id && vm.folderId === known.folderId && vm.disk?.bytes === known.disk?.bytes
@@ -103,18 +100,9 @@ export class VmHealth implements AsyncDisposable {
     }
   }
 
-  /** See {@link DiskCopies.isOpen}. */
-  isDiskOpen(vm: VmDefinition): boolean {
-    return this.#copies.isOpen(vm)
-  }
-
   /** See {@link DiskCheck.canBoot}. */
   canBoot(vm: VmDefinition): boolean {
     return this.#checks.get(vm.id)?.disk?.canBoot(vm) === true
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#copies[Symbol.asyncDispose]()
   }
 
   #add(vm: VmDefinition): Checks {
@@ -123,7 +111,7 @@ export class VmHealth implements AsyncDisposable {
     const disk = diskOf(vm, deps.diskFolder)
     const checks = {
       vm,
-      disk: disk && new DiskCheck({ ...deps, copies: this.#copies }, disk, wasHosted),
+      disk: disk && new DiskCheck({ ...deps, copies: this.copies }, disk, wasHosted),
       image: new ImageCheck(deps, wasHosted ? vm.image : undefined),
       qemu: new QemuCheck(deps.clock, vm.name),
       stalls: new StallCheck(deps),

@@ -1,7 +1,7 @@
 import type { Handlers } from '@mycelium/component'
+import type { ImageInfo } from '@mycelium/images'
 import { openIncoming } from './incoming.ts'
 import type { IMAGE_COMMANDS } from './commands.ts'
-import { describeImage } from './describe.ts'
 import type { ImageJobs } from './image-jobs.ts'
 import type { ImageManager } from './image-manager.ts'
 import { receiveFiles } from './upload.ts'
@@ -53,4 +53,9 @@ export function imageHandlers(
     },
   }
   return handlers
+}
+
+/** Describes an image as the commands show it. `importedAt` is in Unix seconds. */
+function describeImage(image: ImageInfo): ImageInfo {
+  return { ...image, importedAt: Math.floor(image.importedAt / 1_000) }
 }

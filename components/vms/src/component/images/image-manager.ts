@@ -106,7 +106,13 @@ export class ImageManager implements AsyncDisposable {
   }
 
   start(): void {
-    this.#serving = this.#serve()
+    const give = (channel: BulkChannel): Promise<void> =>
+      this.#give(channel).catch((error: unknown) => {
+        const fields = { to: channel.remote, error: String(error) }
+        this.#deps.logger.log('info', 'image not sent', fields)
+        throw error
+      })
+    this.#serving = IMAGE_TRANSFERS.serve(this.#deps, give, this.#stopped.signal)
   }
 
   /**
@@ -262,7 +268,8 @@ export class ImageManager implements AsyncDisposable {
     if (local) return local
     for (const node of nodes) {
       try {
-        await this.#fetch(digest, node, signal)
+        await using channel = await this.#deps.channels.open(node, PREFIX + digest, { signal })
+        await this.add(digest, (folder) => receiveImage(channel, folder), signal)
         break
       } catch (error) {
         signal.throwIfAborted()
@@ -313,23 +320,6 @@ export class ImageManager implements AsyncDisposable {
       throw error
     })
     return (this.#opened = await this.#store)
-  }
-
-  async #fetch(digest: string, node: NodeId, signal: AbortSignal): Promise<void> {
-    await using channel = await this.#deps.channels.open(node, `${PREFIX}${digest}`, { signal })
-    await this.add(digest, (folder) => receiveImage(channel, folder), signal)
-  }
-
-  async #serve(): Promise<void> {
-    const give = (channel: BulkChannel): Promise<void> =>
-      this.#give(channel).catch((error: unknown) => {
-        this.#deps.logger.log('info', 'image not sent', {
-          to: channel.remote,
-          error: String(error),
-        })
-        throw error
-      })
-    await IMAGE_TRANSFERS.serve(this.#deps, give, this.#stopped.signal)
   }
 
   async #give(channel: BulkChannel): Promise<void> {

@@ -17,11 +17,6 @@ export function readerDetails(program: { readonly isInTry: boolean } | undefined
   return { ...READS_DEFINITIONS, ...(program?.isInTry && { triesRelease: [] }) }
 }
 
-/** Returns true if a node reads the definitions that new VMs get (version 2). */
-function knowsNewVms(details: ServiceDetails | undefined): boolean {
-  return readsVersion(details, 2)
-}
-
 /** Returns true if a node advertises that it reads definitions of this version. */
 export function readsVersion(details: ServiceDetails | undefined, version: number): boolean {
   return details?.['definitions']?.includes(`${version}`) === true
@@ -94,7 +89,8 @@ function armDetailsOf({ gicVersions, coreKinds, registers }: ArmTraits): Service
  */
 export function abilitiesIn(details: ServiceDetails | undefined): HostAbilities | undefined {
   const { data } = hosting.safeParse(details)
-  if (data === undefined || !knowsNewVms(details)) return undefined
+  // New VMs get at least version 2.
+  if (data === undefined || !readsVersion(details, 2)) return undefined
   const { architecture, machineTypes, kvmMaker, kvmFeatures: features, emulation } = data
   const { kvmGics: gicVersions, kvmCores: coreKinds, kvmRegisters } = data
   const registers = kvmRegisters && { count: kvmRegisters[0], digest: kvmRegisters[1] }

@@ -133,6 +133,6 @@ async function untilClosed(
     if (!vm.isStopped || vm.folderId !== to || !vm.setAsideFolderIds?.includes(from))
       throw new ConflictError(`${name} was started or changed meanwhile`)
     await vms.idleDisks.close(vm)
-    if ((await vms.hosts.holdingOf(name)) === 'ended' && !vms.health.isDiskOpen(vm)) return vm
+    if ((await vms.hosts.holdingOf(name)) === 'ended' && !vms.health.copies.isOpen(vm)) return vm
   }
 }

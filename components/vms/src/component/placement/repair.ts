@@ -6,6 +6,7 @@ import { isUnsettled } from '../../core/disks/conversion.ts'
 import { readmitted } from '../../core/disks/older-copies.ts'
 import type { VmDefinition } from '../definition.ts'
 import { withExtraHost } from './extra-host.ts'
+import type { Placement } from './placement.ts'
 import type { Holding } from '../leases/host-survey.ts'
 import { stateOf, type VmView } from '../leases/vm-view.ts'
 
@@ -41,15 +42,7 @@ export interface HostRepairDeps {
   readonly ask: (
     vm: Pick<VmDefinition, 'name' | 'hosts'>,
   ) => Promise<readonly (Holding | undefined)[]>
-  /** Returns the nodes that should host a VM, avoiding the lost ones. */
-  readonly plan: (definition: VmDefinition, lost: ReadonlySet<NodeId>) => Promise<readonly NodeId[]>
-  /** Returns the number of standbys to plan for and the hosts to replace, given the drains. */
-  readonly withDrains?: (
-    definition: VmDefinition,
-    lost: ReadonlySet<NodeId>,
-  ) => { readonly backups: number; readonly lost: ReadonlySet<NodeId> }
-  /** Returns the nodes that cannot take over a VM. */
-  readonly unfitFor: (definition: VmDefinition) => Promise<ReadonlySet<NodeId>>
+  readonly placement: Pick<Placement, 'plan' | 'withDrains' | 'unfitFor'>
   /** Returns true if no node runs the VM and this node has a complete copy of its disk. */
   readonly canBoot: (definition: VmDefinition) => boolean
   /** Returns true if every reachable host of the VM says that it cannot boot from its copy. */
@@ -196,13 +189,10 @@ export class HostRepair implements AsyncDisposable {
     lost: ReadonlySet<NodeId>,
     isPollDue: boolean,
   ): Promise<void> {
-    const { view, plan, change, logger, unfitFor, canBoot, self } = this.#deps
+    const { view, placement, change, logger, canBoot, self } = this.#deps
     const { name, hosts } = definition
-    const { backups: standbyCount, lost: gone } = this.#deps.withDrains?.(definition, lost) ?? {
-      ...definition,
-      lost,
-    }
-    const unfit = isPollDue ? await unfitFor(definition) : new Set()
+    const { backups: standbyCount, lost: gone } = placement.withDrains(definition, lost)
+    const unfit = isPollDue ? await placement.unfitFor(definition) : new Set()
     const mayStay = (node: NodeId): boolean => !gone.has(node) && !unfit.has(node)
     if (hosts.length === standbyCount + 1 && hosts.every(mayStay)) return
     const { active, record } = await view(name)
@@ -211,7 +201,7 @@ export class HostRepair implements AsyncDisposable {
     if (!definition.survive && active === undefined && record?.state === 'running') return
     // Only the first host has the scratch disk of a stopped VM.
     const first = definition.isStopped && definition.survive === 'restart' ? hosts.slice(0, 1) : []
-    const planned = [...new Set([...first, ...(await plan(definition, lost))])]
+    const planned = [...new Set([...first, ...(await placement.plan(definition, lost))])]
     if (planned.join() === hosts.join()) return
     // Only a new host gives the image another copy.
     const isForImage = definition.isStopped && !definition.disk

@@ -103,12 +103,8 @@ export async function askCopy(
 
 export const isTransient = (error: unknown): boolean => TRANSIENT.includes(codeOf(error))
 
-/** Serves full nodes until `signal` aborts and their requests have ended. Never rejects. */
-export async function serveCopies(deps: CopyRpcDeps, signal: AbortSignal): Promise<void> {
-  await DISK_REQUESTS.serve(deps, (channel) => serve(deps, channel), signal)
-}
-
-async function serve(deps: CopyRpcDeps, channel: BulkChannel): Promise<void> {
+/** Serves a channel of {@link DISK_REQUESTS} until it ends. */
+export async function serveCopy(deps: CopyRpcDeps, channel: BulkChannel): Promise<void> {
   const [vm = '', folder = ''] = channel.purpose.slice(PREFIX.length).split('/')
   using copy = new LocalCopy(deps.vms, deps.self, { vm, folder }, deps.heavyWork)
   await serveCalls(channel, async (request, signal) => {

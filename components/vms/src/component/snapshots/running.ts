@@ -6,7 +6,7 @@ import { type DiskScrubsDeps, scheduleScrubs, scrubVm } from './disk-scrubs.ts'
 import type { VmManagerDeps } from '../context.ts'
 import type { VmManager } from '../vm-manager.ts'
 import type { VmDisks } from '../vms-of-node.ts'
-import { serveCopies } from './peer-rpc.ts'
+import { DISK_REQUESTS, serveCopy } from './peer-rpc.ts'
 import { resumeRollbacks, type RollbackDeps } from './rollback.ts'
 import { sweepSnapshots } from './sweeper.ts'
 import { NetworkVmDisks } from './vm-disks.ts'
@@ -39,7 +39,8 @@ export function createSnapshots(
     scrub: async (name, options) => ({ name, scrub: await scrubVm(deps, name, options) }),
     start: () => {
       running = Promise.all([
-        ...[serveCopies, sweepSnapshots, resumeRollbacks].map((run) => run(deps, stopping.signal)),
+        DISK_REQUESTS.serve(deps, (channel) => serveCopy(deps, channel), stopping.signal),
+        ...[sweepSnapshots, resumeRollbacks].map((run) => run(deps, stopping.signal)),
         scheduleScrubs(deps, scrubDays),
       ])
     },

@@ -80,26 +80,13 @@ export function checkKernelArguments(vm: VmDefinition, image: Kernel): void {
   if (excess > 0) throw new UsageError(`its boot files take ${excess} bytes more than the limit`)
 }
 
+/** Returns the image's kernel arguments and the guest's settings. Its router is its name server. */
 function kernelArgumentsOf(vm: VmDefinition, { kernelArguments }: Kernel): string {
-  return `${kernelArguments} ${guestSettingsOf(vm)}`
-}
-
-/** Returns the guest's settings as kernel arguments. Its router is also its name server. */
-function guestSettingsOf({
-  name,
-  network,
-  restart,
-  volume,
-  growsRoot,
-  hasSystemDisk,
-  bootFiles,
-  conversion,
-  isIsolated,
-  lanMac,
-}: VmDefinition): string {
+  const { name, network, restart, volume, growsRoot, hasSystemDisk } = vm
+  const { bootFiles, conversion, isIsolated, lanMac } = vm
   const [address, router] = [network?.address, isIsolated ? undefined : network?.router]
   const files = conversion ? { ...bootFiles, 'gather-volumes': 'yes' } : bootFiles
-  return guestSettingArguments({
+  const settings = guestSettingArguments({
     name,
     restart,
     ...(files && { files }),
@@ -110,4 +97,5 @@ function guestSettingsOf({
     ...(router !== undefined && { nameServer: router }),
     ...(lanMac && { hasLanCard: true }),
   })
+  return `${kernelArguments} ${settings}`
 }

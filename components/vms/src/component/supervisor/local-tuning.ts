@@ -12,7 +12,7 @@ import {
 } from '../../core/supervisor/host-tuning.ts'
 import type { VmDefinition } from '../definition.ts'
 import type { FailedStarts } from '../offer/failed-starts.ts'
-import type { LocalHost } from './local-host.ts'
+import type { MeasuredHosts } from '../load/reporter.ts'
 
 /** The interval between checks. A new QEMU and a new role are checked at once. */
 const CHECK_MS = 10_000
@@ -22,10 +22,6 @@ const HUGE_PART_MIN = 0.9
 interface TunedGuest extends PinnedGuest {
   readonly vm: VmDefinition
   readonly pid: number
-}
-
-interface Hosts {
-  get(vm: string): Pick<LocalHost, 'state' | 'qemuPid' | 'vcpuThreads'> | undefined
 }
 
 /** Pins the vCPUs of this node's guests, checks their huge pages, and reports what they lack. */
@@ -42,7 +38,10 @@ export class LocalTuning {
   }
 
   /** Makes a check if one is due. Never rejects. */
-  async reconcile(hosted: readonly VmDefinition[], hosts: Hosts): Promise<void> {
+  async reconcile(
+    hosted: readonly VmDefinition[],
+    hosts: Pick<MeasuredHosts, 'get'>,
+  ): Promise<void> {
     const guests = hosted.flatMap((vm): TunedGuest[] => {
       const { qemuPid: pid, vcpuThreads, state } = hosts.get(vm.name) ?? {}
       if (!pid || !(vm.tuning?.cpuPinning ?? vm.tuning?.hugePages)) return []

@@ -11,7 +11,7 @@ import type { BootFiles } from '../images/boot-files.ts'
 import type { OpenedVm } from '../secret.ts'
 import { setupOf } from './host-setup.ts'
 import type { HostState } from '../../host-protocol/host-wire.ts'
-import { LocalHost } from './local-host.ts'
+import type { LocalHost } from './local-host.ts'
 import type { FailedStarts } from '../offer/failed-starts.ts'
 import { remedyOfVms } from '../../remedies.ts'
 

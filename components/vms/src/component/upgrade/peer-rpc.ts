@@ -1,10 +1,10 @@
 /** Asks daemons whether their host process of a VM is old, and has them end an old one. */
-import { PeerRequest, type PeerRequestDeps } from '@mycelium/component/peers'
-import type { AbortOptions, NodeId } from '@mycelium/interface'
+import { PeerRequest } from '@mycelium/component/peers'
 import * as z from 'zod'
 import { vmName } from '@mycelium/lan'
-import type { LocalHosts } from '../supervisor/local-hosts.ts'
-import { standbysIn, type VmView } from '../leases/vm-view.ts'
+import type { VmManagerDeps } from '../context.ts'
+import type { VmManager } from '../vm-manager.ts'
+import { standbysIn } from '../leases/vm-view.ts'
 import { runsReplacedFiles } from '../../replaced-files.ts'
 
 const request = z.object({
@@ -20,7 +20,6 @@ const response = z.object({
   /** False if this machine is known to host no VMs. */
   mayHost: z.boolean(),
 })
-type Request = z.output<typeof request>
 export type HostReport = z.output<typeof response>
 
 export const RENEWALS = new PeerRequest({
@@ -40,59 +39,38 @@ export const RENEWALS = new PeerRequest({
   timeoutMs: 5_000,
 })
 
-export interface RenewalRpcDeps extends PeerRequestDeps {
-  readonly version: string
-  readonly hosts: () => Pick<LocalHosts, 'get' | 'holdingOf'>
-  readonly view: (vm: string) => Promise<VmView>
-  readonly mayHost: () => boolean
-}
-
-export class RenewalRpc implements Disposable {
-  readonly #deps: RenewalRpcDeps
-  readonly #served: Disposable
-
-  constructor(deps: RenewalRpcDeps) {
-    this.#deps = deps
-    this.#served = RENEWALS.serve(deps, (asked) => this.#answer(asked))
-  }
-
-  /** Sends a request to a node, which may be this one. */
-  async ask(node: NodeId, asked: Request, options: AbortOptions): Promise<HostReport> {
-    return await RENEWALS.ask(this.#deps, node, asked, options)
-  }
-
-  [Symbol.dispose](): void {
-    this.#served[Symbol.dispose]()
-  }
-
-  async #answer({ vm, end }: Request): Promise<HostReport> {
-    const { view, hosts } = this.#deps
-    const { self } = RENEWALS.transportOf(this.#deps)
-    if (end === undefined) return await this.#report(vm)
+export function serveRenewals(context: VmManagerDeps, vms: VmManager): Disposable {
+  return RENEWALS.serve(context, async ({ vm, end }) => {
+    if (end === undefined) return await report(context, vms, vm)
+    const { self } = RENEWALS.transportOf(context)
     // The guest may have failed over since the step was planned.
-    const now = await view(vm)
+    const now = await vms.leases.view(vm)
     const isElsewhere = now.active !== undefined && now.active !== self
     const isProtected =
       end.protector === undefined || standbysIn(now).some((node) => node === end.protector)
-    const { process, isStandby } = await this.#report(vm)
-    if (isElsewhere && isProtected && process === 'old' && isStandby) hosts().get(vm)?.end()
-    return await this.#report(vm)
-  }
+    const { process, isStandby } = await report(context, vms, vm)
+    if (isElsewhere && isProtected && process === 'old' && isStandby) vms.hosts.get(vm)?.end()
+    return await report(context, vms, vm)
+  })
+}
 
-  async #report(vm: string): Promise<HostReport> {
-    const { hosts, version, mayHost } = this.#deps
-    const host = hosts().get(vm)
-    if (host?.pid === undefined) {
-      const isSilent = host !== undefined || (await hosts().holdingOf(vm)) === 'unknown'
-      const process = isSilent ? 'unknown' : 'current'
-      return { process, isStandby: false, hasMemory: false, mayHost: mayHost() }
-    }
-    const isOld = host.release !== version || (await runsReplacedFiles(host))
-    return {
-      process: isOld ? 'old' : 'current',
-      isStandby: host.state.role === 'backup' && !host.isEnding,
-      hasMemory: host.state.hasMemory !== false,
-      mayHost: mayHost(),
-    }
+async function report(
+  { hosting, version }: VmManagerDeps,
+  { hosts }: VmManager,
+  vm: string,
+): Promise<HostReport> {
+  const mayHost = (): boolean => !hosting.isKnown || hosting.abilities !== undefined
+  const host = hosts.get(vm)
+  if (host?.pid === undefined) {
+    const isSilent = host !== undefined || (await hosts.holdingOf(vm)) === 'unknown'
+    const process = isSilent ? 'unknown' : 'current'
+    return { process, isStandby: false, hasMemory: false, mayHost: mayHost() }
+  }
+  const isOld = host.release !== version || (await runsReplacedFiles(host))
+  return {
+    process: isOld ? 'old' : 'current',
+    isStandby: host.state.role === 'backup' && !host.isEnding,
+    hasMemory: host.state.hasMemory !== false,
+    mayHost: mayHost(),
   }
 }

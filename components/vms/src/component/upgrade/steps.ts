@@ -6,6 +6,7 @@ import { planRenewal, type RenewalStep } from '../../core/plan-renewal.ts'
 import { REFUSAL_CHARS_MAX, type VmDefinition } from '../definition.ts'
 import { vmMigrate } from '../handlers/migrate.ts'
 import { setHosts } from '../moves/set-hosts.ts'
+import { RENEWALS } from './peer-rpc.ts'
 import { findLateHost, type RenewalDeps, surveyVm } from './survey.ts'
 
 /** The time for a move. Without it, a target that falls out of sync is awaited for minutes. */
@@ -55,7 +56,7 @@ async function execute(
   step: Exclude<RenewalStep, { readonly type: 'leave' | 'wait' }>,
   options: AbortOptions,
 ): Promise<void> {
-  const { vms, rpc } = deps
+  const { vms, context } = deps
   switch (step.type) {
     case 'begin': {
       const { home, extra } = step
@@ -63,12 +64,11 @@ async function execute(
       const renewal = { home, hasExtraHost: extra !== undefined }
       return await setHosts(vms, vm, { hosts, renewal }, options)
     }
-    case 'end':
+    case 'end': {
+      const asked = { vm: vm.name, end: { protector: step.protector } }
       // Without an answer, the next survey shows whether the process has ended.
-      await rpc
-        .ask(step.node, { vm: vm.name, end: { protector: step.protector } }, options)
-        .catch(() => {})
-      return
+      return void (await RENEWALS.ask(context, step.node, asked, options).catch(() => {}))
+    }
     case 'move':
       return await move(deps, vm, step.to, options)
     case 'finish':

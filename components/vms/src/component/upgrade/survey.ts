@@ -8,7 +8,7 @@ import { standbysWithFiles } from '../describe/describe-vm.ts'
 import { standbysWanted } from '../placement/drained-hosts.ts'
 import type { VmManagerDeps } from '../context.ts'
 import type { VmManager } from '../vm-manager.ts'
-import type { HostReport, RenewalRpc } from './peer-rpc.ts'
+import { type HostReport, RENEWALS } from './peer-rpc.ts'
 
 /** How often a move may fail before the guest stays where it is. */
 const MOVES_MAX = 3
@@ -18,7 +18,6 @@ const ASKED_MAX = 16
 export interface RenewalDeps {
   readonly context: VmManagerDeps
   readonly vms: VmManager
-  readonly rpc: Pick<RenewalRpc, 'ask'>
   /** Names this upgrade or renewal, so that the failed moves of an earlier one do not count. */
   readonly attempt: string
 }
@@ -86,14 +85,14 @@ export async function findLateHost(
 }
 
 async function askHost(
-  { context, rpc }: RenewalDeps,
+  { context }: RenewalDeps,
   node: NodeId,
   vm: string,
   options: AbortOptions,
 ): Promise<Partial<Omit<HostReport, 'process'>> & Pick<RenewedHost, 'process'>> {
   if (node !== context.membership.node && !isReachable(context, node)) return { process: 'absent' }
   try {
-    return await rpc.ask(node, { vm }, options)
+    return await RENEWALS.ask(context, node, { vm }, options)
   } catch {
     options.signal?.throwIfAborted()
     const isUpgraded = context.directory.node(node)?.version === context.version

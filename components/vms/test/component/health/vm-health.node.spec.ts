@@ -63,7 +63,7 @@ class Host {
       isDataDiskHung: () => false,
       isOlderThanDaemon: () => wasHosted,
     })
-    this.health.start()
+    this.health.copies.start()
     hosts.push(this)
   }
 
@@ -126,7 +126,7 @@ beforeEach(async () => {
 })
 
 afterEach(async () => {
-  await Promise.all(hosts.map(({ health }) => health[Symbol.asyncDispose]()))
+  await Promise.all(hosts.map(({ health }) => health.copies[Symbol.asyncDispose]()))
   await rm(home, { recursive: true })
 })
 

@@ -76,7 +76,7 @@ async function lostVm(record = ALONE) {
     formats: {},
     sweeper: { sweepSoon: () => {} },
     volumes: { show: () => {}, prepare: () => {}, follow: () => {} },
-    ...{ idleDisks: { close: step }, health: { isDiskOpen: () => false } },
+    ...{ idleDisks: { close: step }, health: { copies: { isOpen: () => false } } },
     hosts: { holdingOf: () => 'ended' },
   }
   const surveys = createMemoryTransports({ clock }, NODES).transports
@@ -187,7 +187,7 @@ it('keeps the newer copy until it is deleted by hand, even without the VM', asyn
   await put(older, 'replica', 1)
   await accept()
   const sweeper = new DiskSweeper(all[1]!)
-  sweeper.reconcile([state.vm], { vms: [], isHosting: () => false } as never)
+  sweeper.reconcile([state.vm], { byVm: new Map(), isHosting: () => false } as never)
   await vi.waitUntil(() => sweeper.hasDisks, { timeout: 30_000 })
   expect(sweeper.faults).toMatchObject([
     { subject: newest, fix: expect.stringContaining('mycelium vm delete-copy db --on newer') },
@@ -207,7 +207,10 @@ it('keeps a copy from before a restore on a node that the state knows as no host
   const { state, all, newest, remove } = await lostVm()
   const primary = { leases: { read: () => ({ epoch: 2n ** 32n + 1n }) } }
   const sweeper = new DiskSweeper({ ...all[1]!, primary } as never)
-  sweeper.reconcile([{ ...state.vm, hosts: [older] }], { vms: [], isHosting: () => false } as never)
+  sweeper.reconcile([{ ...state.vm, hosts: [older] }], {
+    byVm: new Map(),
+    isHosting: () => false,
+  } as never)
   await vi.waitUntil(() => sweeper.hasDisks, { timeout: 30_000 })
   expect(sweeper.faults).toMatchObject([
     { subject: `${newest}.1`, fix: expect.stringContaining('vm delete-copy db --on newer') },

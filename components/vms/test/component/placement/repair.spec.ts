@@ -50,11 +50,14 @@ beforeEach(() => {
         record,
       })
     },
-    plan: async (_, lost) => {
-      const isGone = (node: NodeId): boolean => lost.has(node) || unfit.includes(node)
-      return await Promise.resolve([SELF, OTHER, THIRD].filter((node) => !isGone(node)))
+    placement: {
+      plan: async (_, lost) => {
+        const isGone = (node: NodeId): boolean => lost?.has(node) === true || unfit.includes(node)
+        return await Promise.resolve([SELF, OTHER, THIRD].filter((node) => !isGone(node)))
+      },
+      unfitFor: async () => await Promise.resolve(new Set(unfit)),
+      withDrains: ({ hosts, backups }, lost) => ({ hosts, backups, lost: new Set(lost) }),
     },
-    unfitFor: async () => await Promise.resolve(new Set(unfit)),
     canBoot: () => canBoot,
     lacksDisk: () => Promise.resolve(lacksDisk),
     ask: () => Promise.resolve(answers),

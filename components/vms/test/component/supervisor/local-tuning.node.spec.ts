@@ -22,7 +22,7 @@ async function check(tuning: VmTuning, roles: readonly HostState['role'][]) {
   })
   const clock = createVirtualClock()
   const reports = new FailedStarts(clock, 'untuned')
-  const hosts = new Map(guests.map((guest) => [guest.vm.name, guest]))
+  const hosts = new Map(guests.map((guest) => [guest.vm.name, { ...guest, pid: undefined }]))
   await new LocalTuning(clock, reports).reconcile(
     guests.map(({ vm }) => vm),
     hosts,

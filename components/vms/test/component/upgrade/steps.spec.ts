@@ -7,7 +7,7 @@ import { peerDepsOf } from '@mycelium/test-support/peer-deps'
 import { beforeEach, expect, it } from 'vitest'
 import type { VmDefinition } from '../../../src/component/definition.ts'
 import { withExtraHost } from '../../../src/component/placement/extra-host.ts'
-import { RenewalRpc } from '../../../src/component/upgrade/peer-rpc.ts'
+import { RENEWALS, serveRenewals } from '../../../src/component/upgrade/peer-rpc.ts'
 import { createRenewal } from '../../../src/component/upgrade/running.ts'
 import type { VmManagerDeps } from '../../../src/component/context.ts'
 import type { VmManager } from '../../../src/component/vm-manager.ts'
@@ -208,12 +208,10 @@ it.each<[string, () => unknown]>([
 it('a node ends only an old standby whose protector is in sync, and for a full node', async () => {
   const [transport] = createMemoryTransports({ clock }, [b]).transports
   const fullNodes: NodeId[] = []
-  using rpc = new RenewalRpc({
-    ...{ clock, transport: () => transport!, version: NEW, mayHost: () => true },
-    ...{ hosts: () => managerOf(b).hosts, ...peerDepsOf(fullNodes) },
-    view: () => Promise.resolve(view()),
-  })
-  const end = (protector?: NodeId) => rpc.ask(b, { vm: 'db', end: { protector } }, {})
+  const deps = { clock, transport: () => transport!, ...peerDepsOf(fullNodes) }
+  const context = { ...deps, version: NEW, hosting: {} } as unknown as VmManagerDeps
+  using _served = serveRenewals(context, managerOf(b))
+  const end = (protector?: NodeId) => RENEWALS.ask(context, b, { vm: 'db', end: { protector } }, {})
   await expect(end()).rejects.toThrow('only a full node')
   fullNodes.push(b)
   await end(c)
