@@ -118,6 +118,7 @@ export const directoryLayers = {
       'cipher',
       'data-path',
       'prebuilds',
+      'stall-main',
       'stall-warning',
       'volume-engine',
       'wire',

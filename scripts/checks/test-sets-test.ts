@@ -1,4 +1,4 @@
-/** Checks the manifest of subjects against the repository, and what `npm test` selects. Prints TAP. */
+/** Checks the subjects against the repository, and what `npm test` selects. Prints TAP. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { globSync, readdirSync, readFileSync } from 'node:fs'
@@ -9,9 +9,8 @@ import { FORMS } from '../subjects/subject.ts'
 import { SUBJECTS } from '../subjects/subjects.ts'
 import { PACKAGE_NAMES } from '../../test-support/package-paths.ts'
 import { root } from '../../test-support/system.ts'
-import { stepsOf } from '../ci/jobs.ts'
 import { Sources } from '../ci/subject-hash.ts'
-import { matchingFiles, QUICK_PROJECTS, testFilesOf } from '../ci/test-sets.ts'
+import { matchingFiles, QUICK_PROJECTS, stepsOf, testFilesOf } from '../ci/test-sets.ts'
 
 const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
   readonly scripts: Readonly<Record<string, string>>

@@ -1,7 +1,7 @@
 /**
- * Installs what the arguments name: needs of scripts/subjects/subject.ts, or other names of with-node.sh. Exits
- * with 3 if programs from conda-forge cannot be installed. Without root it installs nothing from
- * Debian, and names the packages.
+ * Installs what the arguments name: needs of subjects, or other names of with-node.sh. Exits with 3
+ * if programs from conda-forge cannot be installed. Without root it installs nothing from Debian,
+ * and names the packages.
  */
 import { spawnSync } from 'node:child_process'
 import { dirname } from 'node:path'

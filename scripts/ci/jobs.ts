@@ -1,8 +1,8 @@
 /** Turns the manifest into jobs. A job is a static check, or one form of a subject. */
 import { STATIC_CHECKS } from '../subjects/quick.ts'
-import { type FormName, type Need, type Step, type Subject, vitest } from '../subjects/subject.ts'
+import type { FormName, Need, Step, Subject } from '../subjects/subject.ts'
 import type { Planned, Timing } from './schedule.ts'
-import { testFilesOf } from './test-sets.ts'
+import { stepsOf } from './test-sets.ts'
 
 export interface Job extends Timing {
   readonly name: string
@@ -21,13 +21,6 @@ const NOT_INSTALLED: readonly Need[] = ['root', 'nas']
 export function toolsOf({ subject, needs }: Job): string[] {
   const own = needs.filter((need) => !NOT_INSTALLED.includes(need))
   return subject === undefined ? own : [...BASIC_TOOLS, ...own]
-}
-
-export function stepsOf(subject: Subject, form: FormName): Step[] {
-  const files = testFilesOf(subject)
-  // The runner runs several subjects at once, so each gets one worker.
-  const tests = files.length === 0 ? [] : [vitest('test', '--no-file-parallelism', ...files)]
-  return [...tests, ...(subject[form].steps ?? subject.short.steps ?? [])]
 }
 
 export function plannedJob({ standing: { subject, form }, startByMs }: Planned): Job {

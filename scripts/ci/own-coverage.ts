@@ -1,6 +1,6 @@
 /**
  * Measures packages by their own tests alone, and prints TAP. The arguments name packages, or
- * components as in `backup/component`. Without any, it checks those of scripts/subjects/own-coverage.ts.
+ * components as in `backup/component`. Without any, it checks those of `OWN_COVERAGE`.
  *
  * Only the lines that run in vitest's workers count, so starting a daemon adds nothing. Each
  * package gets a run of its own, because a worker runs the top level of a module only once.

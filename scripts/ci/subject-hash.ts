@@ -6,8 +6,7 @@ import { dirname, join, matchesGlob } from 'node:path'
 import type { FormName, Subject } from '../subjects/subject.ts'
 import { packagePath } from '../../test-support/package-paths.ts'
 import { root } from '../../test-support/system.ts'
-import { stepsOf } from './jobs.ts'
-import { testFilesOf } from './test-sets.ts'
+import { stepsOf, testFilesOf } from './test-sets.ts'
 
 /** Every subject depends on these packages and paths. */
 const SHARED_PACKAGES = ['interface', 'component']

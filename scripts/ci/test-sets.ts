@@ -2,7 +2,7 @@
 import { globSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { SMOKE } from '../subjects/quick.ts'
-import type { Subject } from '../subjects/subject.ts'
+import { type FormName, type Step, type Subject, vitest } from '../subjects/subject.ts'
 import { root } from '../../test-support/system.ts'
 
 /** The vitest projects that `npm test` runs without a filter. */
@@ -36,4 +36,11 @@ export function selectsSystemTests(filters: readonly string[]): boolean {
     .map((filter) => filter.replace(/:\d+$/, ''))
     .map((part) => (part.startsWith('.') ? resolve(part) : part).toLowerCase())
   return files.some((file) => parts.some((part) => file.includes(part)))
+}
+
+export function stepsOf(subject: Subject, form: FormName): Step[] {
+  const files = testFilesOf(subject)
+  // The runner runs several subjects at once, so each gets one worker.
+  const tests = files.length === 0 ? [] : [vitest('test', '--no-file-parallelism', ...files)]
+  return [...tests, ...(subject[form].steps ?? subject.short.steps ?? [])]
 }

@@ -1,7 +1,7 @@
 // A delegation: the fast path that an owner's core hands to native code while the volume is healthy
-// (packages/storage/src/core/owner/delegation.ts). It sequences writes, sends them to all replicas, and
-// replies when all have them. It makes no decisions: at the first rejection or at its deadline it
-// stops, and the core takes over its state.
+// (packages/storage/src/core/owner/delegation.ts). It sequences writes, sends them to all replicas,
+// and replies when all have them. It makes no decisions: at the first rejection or at its deadline
+// it stops, and the core takes over its state.
 #pragma once
 
 #include "storage/cipher.h"

@@ -1,7 +1,8 @@
 /*
  * Synchronizes the guest's clock with its host. The guest requests the time with an Ethernet frame
  * to its own address, which no switch forwards. Its host responds, and from then on sends the time
- * whenever the guest has been paused. The other end is packages/endophyte/src/core/network/host-time.ts.
+ * whenever the guest has been paused. The other end is
+ * packages/endophyte/src/core/network/host-time.ts.
  *
  * The clock is slewed, so that programs see no jump, and stepped only if that is too slow. Steps
  * affect only CLOCK_REALTIME: CLOCK_MONOTONIC never goes back.

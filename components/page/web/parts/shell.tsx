@@ -8,6 +8,7 @@ import { orderedInput } from '../client/ordered-input.ts'
 import { useWork } from '../client/use-command.ts'
 import { sentence } from '../core/text.ts'
 
+// oxlint-disable-next-line mycelium/no-program-string -- This only chooses the shell.
 const COMMAND = ['sh', '-c', 'command -v bash >/dev/null && exec bash || exec sh']
 
 /** A terminal with a shell in the container of a project's service. */

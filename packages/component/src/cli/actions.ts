@@ -36,7 +36,10 @@ export function commandAction<Options>(act: Act, action: CommandAction<Options>)
   }
 }
 
-/** The names of a module's actions. */
+/**
+ * The names of a module's actions.
+ * @inline
+ */
 type ActionName<Module> = {
   [Name in keyof Module]: Module[Name] extends CommandAction<never> ? Name : never
 }[keyof Module]
