@@ -113,7 +113,6 @@ export const directoryLayers = {
     ['constants', 'errors'],
     ['core/'],
     [
-      'alarm',
       'chunks',
       'cipher',
       'data-path',

@@ -1,9 +1,12 @@
 /** Runs the simulation of output commit, and checks that it finds known bugs. */
 import { runSeeds } from '@mycelium/simulator'
+import { importPatched } from '@mycelium/test-support/patched-sources'
 import { describe, expect, test } from 'vitest'
 import * as protection from '../sim/protection.sim.ts'
 import type * as core from '../src/core/checkpoint/protection.ts'
-import { type Changes, importPatched } from './patched-module.ts'
+
+/** Text replacements that put a known bug back into the core. */
+type Changes = readonly (readonly [right: string, wrong: string])[]
 
 const SEEDS = 200
 /** A rare bug may need more seeds than the correct core gets. The search stops at the first hit. */
@@ -96,12 +99,12 @@ const BUGS: Readonly<Record<string, Changes>> = {
   ],
 }
 
-const source = new URL('../src/core/checkpoint/protection.ts', import.meta.url)
-
 describe('the simulation detects the injected bug', () => {
   for (const [name, changes] of Object.entries(BUGS)) {
     test(name, async () => {
-      const { ProtectionCore: Core } = await importPatched<typeof core>(source, changes)
+      const file = 'endophyte/src/core/checkpoint/protection.ts'
+      const patches = changes.map(([right, wrong]) => ({ file, right, wrong }))
+      const { ProtectionCore: Core } = (await importPatched(file, patches)) as typeof core
       const simulation = { name, simulate: (seed: number) => protection.simulate(seed, Core) }
       const run = runSeeds(simulation, { packageName: 'endophyte', seeds: SEEDS_TO_FIND })
       await expect(run).rejects.toMatchObject({ code: 'ERR_SIMULATION_FAILED' })

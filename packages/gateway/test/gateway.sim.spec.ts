@@ -1,9 +1,8 @@
 /** Runs the gateway simulation, and checks that it finds known bugs. */
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
-import { stripTypeScriptTypes } from 'node:module'
 import { runSeeds } from '@mycelium/simulator'
 import { assertReached, shortOrLong } from '@mycelium/test-support/long-form'
+import { importPatched } from '@mycelium/test-support/patched-sources'
 import { describe, expect, test } from 'vitest'
 import * as gateway from '../sim/gateway.sim.ts'
 import { GatewayPort } from '../src/core/gateway-port.ts'
@@ -33,7 +32,10 @@ type Changes = readonly (readonly [from: string, to: string])[]
 /** The known bugs of the gateway's core, as text replacements in its source. */
 const GATEWAY_BUGS: Readonly<Record<string, Changes>> = {
   'a takeover shows all that its checkpoint contains': [
-    [`for (const batch of this.#kept)`, `effects.push(...this.#release(0))\n$&`],
+    [
+      `for (const batch of this.#kept)`,
+      `effects.push(...this.#release(0))\nfor (const batch of this.#kept)`,
+    ],
   ],
   'what a takeover undoes is shown': [[`this.#contains(image, batch.name)`, `true`]],
   'what hosts before have sent is dropped': [
@@ -96,18 +98,9 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
 
 /** Loads a class from `file` with a bug patched in. */
 async function wrong<Class>(file: string, name: string, changes: Changes): Promise<Class> {
-  const source = new URL(`../src/core/${file}`, import.meta.url)
-  let text = stripTypeScriptTypes(readFileSync(source, 'utf8'))
-  for (const [from, to] of changes) {
-    assert.equal(text.split(from).length, 2, `not once in the core: ${from}`)
-    text = text.replace(from, to)
-  }
-  const module = text.replaceAll(
-    /'(\.\/[^']+)'/g,
-    (_, path: string) => `'${new URL(path, source)}'`,
-  )
-  const address = `data:text/javascript,${encodeURIComponent(module)}`
-  const exports = (await import(address)) as Readonly<Record<string, Class>>
+  const path = `gateway/src/core/${file}`
+  const patches = changes.map(([right, wrong]) => ({ file: path, right, wrong }))
+  const exports = (await importPatched(path, patches)) as Readonly<Record<string, Class>>
   const found = exports[name]
   assert.ok(found)
   return found

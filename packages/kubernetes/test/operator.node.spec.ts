@@ -74,7 +74,9 @@ describe.skipIf(NO_STOCK_PROGRAMS)(`with a real API server${NO_STOCK_PROGRAMS}`,
   })
 
   it('kubectl applies the examples from the design documents unchanged, twice', async () => {
-    const vms = ['game-server-vm', 'legacy-app-vm'].map((vm) => `../../vms/test/vectors/${vm}.yaml`)
+    const vms = ['game-server-vm', 'legacy-app-vm'].map(
+      (vm) => `../../../components/vms/test/vectors/${vm}.yaml`,
+    )
     const files = ['vectors', ...vms].map((path) => `--filename=${at(path)}`)
     expect((await api.kubectl('apply', ...files)).match(/ created\n/g)).toHaveLength(5)
     await api.kubectl('apply', ...files)

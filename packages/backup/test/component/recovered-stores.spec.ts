@@ -52,7 +52,7 @@ const FILES: Readonly<Record<string, readonly string[]>> = {
     'spores/component/gossip/store.ts',
     'spores/component/names/cached-names.ts',
     'spores/component/sites/store.ts',
-    'spores/component/witness/cached-witnesses.ts',
+    'spores/component/witness-records/cached-witnesses.ts',
   ],
   'excluded: the progress of work on one machine, or what only that machine offers': [
     'backup/component/cli/recover.ts',

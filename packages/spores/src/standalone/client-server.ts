@@ -41,7 +41,7 @@ export interface ClientServerInit {
   readonly isRemoved: () => boolean
 }
 
-/** The policy of a store. What a client may ask is decided before: see `core/client-rights.ts`. */
+/** The policy of a store. What a client may ask is decided before: see `core/server/client-rights.ts`. */
 export const STORE_POLICY: WritePolicy = Object.freeze({
   ...OPEN_POLICY,
   leasesMaxOf: (node: NodeId) => (isClient(node) ? CLIENT_LOCKS_MAX : undefined),
