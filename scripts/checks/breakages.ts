@@ -46,6 +46,12 @@ export const breakages: Readonly<Record<string, readonly Breakage[]>> = {
       'e2e-and-scripts-apart',
     ],
     [
+      'upward import within a package',
+      'packages/storage/src/nbd/broken.ts',
+      append("import '../index.ts'"),
+      'directory-not-upward',
+    ],
+    [
       'import by path',
       shell('path'),
       append("import '../../interface/src/index.ts'"),

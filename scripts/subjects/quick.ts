@@ -14,6 +14,7 @@ export const STATIC_CHECKS: readonly Step[] = [
   exitCode('check:core'),
   exitCode('check:changes'),
   tap('check:links'),
+  tap('check:directories'),
   tap('check:manifests'),
   tap('check:test-sets'),
 ]
