@@ -1,8 +1,8 @@
-/** The size of the prefix of each message: a compression flag and a 4-byte length. */
 import { FrameSplitter } from '@mycelium/interface/bytes'
 import { GrpcError } from './errors.ts'
 import type { Message } from './message.ts'
 
+/** The size of the prefix of each message: a compression flag and a 4-byte length. */
 const PREFIX_BYTES = 5
 
 /** Encodes a value as a length-prefixed gRPC message. */
@@ -25,7 +25,7 @@ export function createMessageSplitter(bytesMax: number): (chunk: Buffer) => Buff
     if (length <= bytesMax) return length
     throw new GrpcError('RESOURCE_EXHAUSTED', `a message of ${length} bytes, at most ${bytesMax}`)
   }
-  const splitter = new FrameSplitter({ headerBytes: PREFIX_BYTES, bodyBytesOf })
+  const splitter = new FrameSplitter({ headerBytes: PREFIX_BYTES, bodyBytesOf, isGrown: true })
   return (chunk) =>
     Array.from(splitter.push(chunk), (body) =>
       Buffer.from(body.buffer, body.byteOffset, body.length),

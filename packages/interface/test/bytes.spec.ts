@@ -27,12 +27,12 @@ describe('FrameSplitter', () => {
   const format = { headerBytes: 2, bodyBytesOf: (header: DataView) => header.getUint8(1) }
   const stream = of(7, 2, 1, 2, 8, 0, 9, 3, 3, 4, 5, 6, 0)
 
-  it.each([false, true])(
-    'finds all frames wherever the stream is cut (isCopied: %s)',
-    (isCopied) => {
+  it.each([{}, { isCopied: true }, { isGrown: true }])(
+    'finds all frames wherever the stream is cut (%o)',
+    (options) => {
       for (let first = 0; first <= stream.length; first++) {
         for (let second = first; second <= stream.length; second++) {
-          const splitter = new FrameSplitter({ ...format, isCopied })
+          const splitter = new FrameSplitter({ ...format, ...options })
           const chunks = [stream.slice(0, first), stream.slice(first, second), stream.slice(second)]
           const frames = chunks.flatMap((chunk) => {
             const found = Array.from(splitter.push(chunk), (body) => [
@@ -53,6 +53,13 @@ describe('FrameSplitter', () => {
     const [copy] = new FrameSplitter({ ...format, isCopied: true }).push(stream)
     expect(view?.buffer).toBe(stream.buffer)
     expect(copy?.buffer.byteLength).toBe(2)
+  })
+
+  it('takes no memory for a header alone if the body is grown', () => {
+    // No machine could allocate this.
+    const huge = { ...format, bodyBytesOf: () => Number.MAX_SAFE_INTEGER }
+    expect([...new FrameSplitter({ ...huge, isGrown: true }).push(of(7, 2, 1))]).toEqual([])
+    expect(() => [...new FrameSplitter(huge).push(of(7, 2, 1))]).toThrow(RangeError)
   })
 
   it('refuses a frame by its header alone', () => {

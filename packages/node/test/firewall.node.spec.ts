@@ -2,8 +2,10 @@
 import { once } from 'node:events'
 import { chmodSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
+import { STANDALONE_HOOK } from '@mycelium/component'
 import { pathsOf } from '@mycelium/component/cli'
 import { DEFAULT_PORTS, firewallPortsOf, formatPorts, portUsesOf } from '@mycelium/component/core'
+import { hookOf } from '@mycelium/component/host'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { resolveConfig } from '../src/config/config.ts'
 import { COMPONENTS } from '../src/components.ts'
@@ -111,7 +113,8 @@ it('--open-ports on an edge opens only the two ports of its relays', async () =>
   const identity = { version: 1, seed: 'ab'.repeat(32), address: '203.0.113.7', roster }
   place.put('edge/edge.json', JSON.stringify(identity))
   const paths = pathsOf({ dataDir: place.path('edge') })
-  const edge = await COMPONENTS.find(({ name }) => name === 'edge')?.loadStandalone?.(paths)
+  const component = COMPONENTS.find(({ name }) => name === 'edge')
+  const edge = await hookOf(component!, STANDALONE_HOOK)?.(paths)
   const init = { paths, args: [], isService: false, openPorts: true, yes: undefined }
   const context = { signal: new AbortController().signal, note: () => {} }
   await setUpStandalone(edge!, init, context as never)

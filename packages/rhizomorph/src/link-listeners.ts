@@ -162,6 +162,7 @@ class HostServers {
 
   async close(): Promise<void> {
     this.#isClosed = true
-    await Promise.all(this.#servers.map((server) => server[Symbol.asyncDispose]()))
+    const open = this.#servers.filter((server) => server.listening)
+    await Promise.all(open.map((server) => server[Symbol.asyncDispose]()))
   }
 }

@@ -33,5 +33,5 @@ async function createFile(path: string) {
   await once(stream, 'open').catch((cause: NodeJS.ErrnoException) => {
     throw cause.code === 'EEXIST' ? new ExistsError(path, { cause }) : cause
   })
-  return stream
+  return stream.on('error', () => {}) // `finished` reports it.
 }
