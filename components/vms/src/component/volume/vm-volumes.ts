@@ -43,7 +43,7 @@ export class VmVolumes {
   /** Like {@link prepare}, but deletes the VM on failure, unless its guest may have run. */
   async prepareNew(vm: VmDefinition, options: AbortOptions): Promise<void> {
     try {
-      await this.prepare(vm, signalOnly(options))
+      await this.prepare(vm, options)
     } catch (error) {
       // If this fails too, the VM stays listed and its status says what to do.
       await this.#discard(vm).catch(() => {})
@@ -70,8 +70,9 @@ export class VmVolumes {
    * Creates the volume and writes the image to it, skipping what is already done. The VM may then
    * boot.
    */
-  async prepare(vm: VmDefinition, options: AbortOptions): Promise<void> {
+  async prepare(vm: VmDefinition, given: AbortOptions): Promise<void> {
     if (vm.volume?.stage !== 'planned') return
+    const options = signalOnly(given)
     const content = vm.hasSystemDisk ? {} : diskContentOf(vm, await this.#deps.imageOf(vm))
     await this.fill(vm, (disk) => writeDiskContent(content, disk, options), options)
   }
