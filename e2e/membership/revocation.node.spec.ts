@@ -173,13 +173,13 @@ it('a revoked full node has no secret unnamed, no port and no request left', asy
   await eventually(() => expect(portsOfBob().length).toBeGreaterThanOrEqual(6))
 
   for (const secret of SECRETS) {
-    const content = Object.keys(secret.spec.contents).find((one) => one in PLANTED) ?? ''
-    const entry = PLANTED[content]
-    if (entry === undefined) continue
-    const holders = [ann.status.node, thief]
-    const sealed = secret.seal({} as never, entry, Buffer.from('{}'), { holders })
-    const key = `${secret.spec.records}planted-${content}`
-    await askCommand(ann.socket, 'probe.put', { key, json: JSON.stringify(sealed) })
+    for (const [content, entry] of Object.entries(PLANTED)) {
+      if (!(content in secret.spec.contents)) continue
+      const holders = [ann.status.node, thief]
+      const sealed = secret.seal({} as never, entry, Buffer.from('{}'), { holders })
+      const key = `${secret.spec.records}planted-${content}`
+      await askCommand(ann.socket, 'probe.put', { key, json: JSON.stringify(sealed) })
+    }
   }
   // The thief has chosen a repository that needs no credential, and so has no secret.
   const repository = { url: 'https://git.invalid/wiki' }

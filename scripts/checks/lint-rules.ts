@@ -94,7 +94,7 @@ const noProgramString: Rule = {
         readonly quasis?: readonly { readonly value: { readonly cooked: string | null } }[]
       }
       const text = value ?? quasis?.map((part) => part.value.cooked).join('x') ?? ''
-      const before = (): string => context.sourceCode.getText().slice(start - 40, start)
+      const before = (): string => context.sourceCode.getText().substring(start - 40, start)
       const isRun = SEVERAL_COMMANDS.test(text) && BEFORE_PROGRAM.test(before())
       if (!isRun && !PROGRAM_TEXTS.some((pattern) => pattern.test(text))) return
       const message = 'Put the program in a file, and load it with @mycelium/interface/embed.'

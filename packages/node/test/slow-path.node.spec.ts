@@ -1,3 +1,4 @@
+import { packagePath } from '@mycelium/test-support/package-paths'
 import { NO_SLOW_PATH, runOnSlowPath } from '@mycelium/test-support/slow-path'
 import { expect, it } from 'vitest'
 
@@ -65,7 +66,7 @@ it.skipIf(NO_SLOW_PATH).each(Object.entries(CALLS))(
   (path, call) => {
     const output = runOnSlowPath(
       `
-    const it = await import('${new URL(`../../${path}.ts`, import.meta.url).href}')
+    const it = await import('${new URL(`../../../${packagePath(path)}.ts`, import.meta.url).href}')
     const [name, { port }, { signal }] = ['far.test', server.address(), new AbortController()]
     server.on('connection', () => (console.log('accepted'), process.exit()))
     await ${call}.catch(({ message }) => console.log(message))

@@ -27,7 +27,6 @@ const PUT = { type: 'put', key: 'key', value: BYTES }
 const TRANSACTION = { compare: [{ key: 'other', modRevision: 0n }], success: [PUT] }
 /** Releases took a number for a bigint, and it gives the right result. */
 const NUMBERS = ['1.revision', '1.from', '0.compare.0.modRevision', '2.leaseId']
-const INTERNAL = 'only a store calls it, and the public type lacks it'
 
 /** A call whose last argument is data or dependencies, which may have further fields. */
 function open(args: readonly unknown[], ...accepts: string[]): Call {
@@ -237,7 +236,6 @@ test('a node of createPrimary', async () => {
       capture: [],
       checkPlace: { args: [], worksClosed: true },
       keySpace: { args: ['space'], worksClosed: true },
-      ...Object.fromEntries(['serve', 'ownGroup', 'whileClosed'].map((name) => [name, INTERNAL])),
       // Last, because `undefined` makes the node a client.
       setFolder: { args: [folder], worksClosed: true, end: () => node.setFolder?.(folder) },
     },
