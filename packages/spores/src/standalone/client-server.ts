@@ -41,7 +41,7 @@ export interface ClientServerInit {
   readonly isRemoved: () => boolean
 }
 
-/** The policy of a store. What a client may ask is decided before: see `core/server/client-rights.ts`. */
+/** The policy of a store. `core/server/client-rights.ts` decides first what a client may ask. */
 export const STORE_POLICY: WritePolicy = Object.freeze({
   ...OPEN_POLICY,
   leasesMaxOf: (node: NodeId) => (isClient(node) ? CLIENT_LOCKS_MAX : undefined),
