@@ -103,7 +103,7 @@ describe('a pause', () => {
     const folder = mkdtempSync(join(tmpdir(), 'mycelium-guard-'))
     stack.push(() => rmSync(folder, { recursive: true }))
     const command = join(folder, 'unstoppable')
-    const source = fileURLToPath(new URL('programs/unstoppable.c', import.meta.url))
+    const source = fileURLToPath(new URL('../programs/unstoppable.c', import.meta.url))
     execFileSync('gcc', [source, '-pthread', '-o', command])
     const guarded = await start({ command, pauseLeadMs, stdio: ['ignore', 'pipe', 'inherit'] })
     const [child] = await once(guarded.guard.stdout as Readable, 'data')

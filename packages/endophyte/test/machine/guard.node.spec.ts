@@ -201,7 +201,7 @@ describe('with a separate host process', () => {
       server.once('connection', (socket) => resolve(buffer(socket)))
     })
     server.listen(path)
-    const script = fileURLToPath(new URL('programs/guard-host.ts', import.meta.url))
+    const script = fileURLToPath(new URL('../programs/guard-host.ts', import.meta.url))
     const host = spawn(process.execPath, [...process.execArgv, script, `${ttlMs}`, path], {
       stdio: ['ignore', 'pipe', 'inherit'],
     })
