@@ -41,7 +41,7 @@ const RETRY_MS = 2_000
 type Request = Input<'project.deploy'>
 type Deployed = Result<'project.deploy'>
 
-/** Where a project comes from. */
+/** The source of a project: its files, and the text or repository that they come from. */
 interface Origin {
   /** Streams the contents of its files. */
   readonly open: OpenContent

@@ -14,7 +14,7 @@ import type { JournalEntry, ProjectRecord, UndoPoint } from '../store.ts'
 import { type Deployment, parseDeployment, readDeployment } from './deployment.ts'
 import { takeSnapshot } from './snapshot.ts'
 
-/** For how long a repeated change keeps the snapshot from before its failed attempt. */
+/** The time for which a repeated change keeps the snapshot from before its failed attempt. */
 const SNAPSHOT_AGE_MS_MAX = 3_600_000
 
 /** Returns undefined if the engine fails, which the change itself reports. */
