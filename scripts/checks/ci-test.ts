@@ -17,6 +17,10 @@ const FINDS_BUG = `${doubleOfVitest(PASSING)}
 const source = (await import('node:fs')).readFileSync('packages/backup/src/index.ts', 'utf8')
 if (source.includes('bug') && process.argv.join().includes('e2e/backup')) process.exitCode = 1`
 
+/** Returns vitest's report of a test that has passed, and one that was skipped. */
+const withSkip = (reason: string): string =>
+  PASSING.replace('}]', `},{"status":"skipped","fullName":"b (${reason})","meta":{}}]`)
+
 const namesIn = (stdout: string): string[] =>
   [...stdout.matchAll(/^(?:ok|FAILED) +\d+ s {2}(.*): /gm)].map(([, name = '']) => name).sort()
 
@@ -107,12 +111,12 @@ describe('.ci/run, ended', () => {
 })
 
 describe('the recorded results', () => {
-  test('a release is ready after both forms, until a file changes that a subject covers', () => {
+  /** Returns the keys of the results that `release:ready` lists in a state. */
+  const keysIn = (checkout: FakeCheckout, state: string): string[] =>
+    checkout.run('release-ready').stdout.match(new RegExp(`^\\w+ \\w+(?= +${state} )`, 'gm')) ?? []
+
+  test('a release is ready after both forms, until a file changes that a subject runs', () => {
     const checkout = new FakeCheckout()
-    const stale = (): string[] =>
-      [...checkout.run('release-ready').stdout.matchAll(/^(\w+) +short +stale/gm)].map(
-        ([, name = '']) => name,
-      )
     const { stdout } = checkout.run('test-subjects')
     assert.deepEqual(namesIn(stdout), ['backup', 'check:coverage', 'check:tool', 'lan', 'quick'])
     assert.match(stdout, /check:coverage: 1 passed\n5 passed, 0 failed\n$/)
@@ -122,36 +126,94 @@ describe('the recorded results', () => {
     for (const [file, names] of [
       ['docs/unread.md', []],
       ['packages/backup/README.md', []],
+      ['test-support/unused.ts', []],
       ['docs/lan.md', ['lan']],
       ['e2e/support/kit.ts', ['lan']],
-      ['packages/backup/src/index.ts', ['backup']],
+      ['test-support/dnsmasq.ts', ['lan']],
       ['e2e/backup/programs/new.ts', ['backup']],
-      ['packages/interface/src/index.ts', ['quick', 'backup', 'lan']],
-      ['pnpm-lock.yaml', ['quick', 'backup', 'lan']],
+      ['packages/backup/src/index.ts', ['backup', 'coverage']],
+      ['packages/disk/src/index.ts', ['backup', 'coverage']],
+      ['native/src/tap.cc', ['lan', 'coverage']],
+      ['scripts/build/bundle.ts', ['quick', 'backup', 'lan', 'coverage']],
+      ['pnpm-lock.yaml', ['quick', 'backup', 'lan', 'coverage']],
     ] as const) {
       const undo = checkout.write(file, '// changed')
-      assert.deepEqual(stale(), names, file)
+      const stale = keysIn(checkout, 'stale').map((key) => key.split(' ')[0])
+      assert.deepEqual([...new Set(stale)], names, file)
       undo()
     }
+    checkout.write('.changeset/fix.md', '')
+    assert.equal(checkout.run('release-ready').code, 1)
   })
 
-  test('a failure stays until the sources change', () => {
+  test('a long form that passed since the freeze counts until its own files change', () => {
+    const checkout = new FakeCheckout()
+    const staleAfter = (file: string): string[] => {
+      const undo = checkout.write(file, '// changed')
+      const keys = keysIn(checkout, 'stale').filter((key) => key.endsWith(' long'))
+      undo()
+      return keys
+    }
+    checkout.runLong('lan')
+    checkout.write('e2e/frozen-commit', checkout.commit())
+    checkout.runLong('quick')
+    checkout.commit()
+    checkout.runLong('backup')
+    assert.deepEqual(staleAfter('pnpm-lock.yaml'), ['lan long'])
+    assert.deepEqual(staleAfter('packages/places/src/index.ts'), [])
+    assert.deepEqual(staleAfter('packages/backup/src/index.ts'), ['backup long'])
+    assert.deepEqual(staleAfter('e2e/backup/programs/new.ts'), ['backup long'])
+    checkout.write('e2e/frozen-commit', checkout.commit())
+    assert.deepEqual(staleAfter('packages/places/src/index.ts'), ['backup long'])
+  })
+
+  test('a failure stays until the form passes with other sources', () => {
     const checkout = new FakeCheckout({ test: doubleOfVitest(PASSING, 1) })
-    checkout.run('test-subjects', 'backup')
+    const runBackup = (): string => checkout.run('test-subjects', '--resume', 'backup').stdout
+    runBackup()
     checkout.write('test.js', doubleOfVitest(PASSING))
-    assert.match(checkout.run('test-subjects', 'backup').stdout, /backup stays recorded as failed/)
-    assert.equal(checkout.results()['backup short']?.outcome, 'failed')
+    assert.match(checkout.run('test-subjects', 'backup').stdout, /stays .* have not changed/)
+    assert.deepEqual(namesIn(runBackup()), [])
     checkout.write('packages/backup/src/index.ts', 'fixed')
-    checkout.run('test-subjects', 'backup')
-    assert.equal(checkout.results()['backup short']?.outcome, 'passed')
+    assert.deepEqual(keysIn(checkout, 'failed'), ['backup short'])
+    checkout.write('test.js', doubleOfVitest(withSkip('no QEMU')))
+    assert.match(runBackup(), /stays recorded as failed, because this run has skipped tests/)
+    checkout.write('test.js', doubleOfVitest(PASSING))
+    runBackup()
+    assert.deepEqual(keysIn(checkout, 'failed'), [])
+  })
+
+  test('a resumed run measures only the missing subjects, and then runs the coverage gate', () => {
+    const checkout = new FakeCheckout()
+    const resume = (...args: string[]): string[] =>
+      namesIn(checkout.run('test-subjects', '--resume', ...args).stdout)
+    assert.deepEqual(resume('lan'), ['lan'])
+    assert.deepEqual(resume('--budget', '0s'), [])
+    const undo = checkout.write('coverage.js', tapOf('not ok 1 - backup\n1..1'))
+    assert.deepEqual(resume(), ['backup', 'check:coverage', 'lan', 'quick'])
+    assert.deepEqual(keysIn(checkout, 'failed'), ['coverage gate'])
+    undo()
+    checkout.write('e2e/backup/two.spec.ts', '')
+    assert.deepEqual(resume(), ['backup', 'check:coverage'])
+    assert.deepEqual(resume(), [])
+    checkout.write('packages/backup/src/index.ts', 'changed')
+    assert.deepEqual(resume(), ['backup', 'check:coverage', 'lan', 'quick'])
+  })
+
+  test('a long form leaves out the files that would only repeat the short form', () => {
+    const test = `${doubleOfVitest(PASSING, 1)}console.log(process.argv.join(' '))`
+    const filesIn = ({ stdout }: { stdout: string }): unknown => stdout.match(/[\w-]+(?=[.]spec)/g)
+    const checkout = new FakeCheckout({ test })
+    assert.deepEqual(filesIn(checkout.runLong('backup')), ['one'])
+    assert.deepEqual(filesIn(checkout.run('test-subjects', 'backup')), [
+      'one',
+      'same-in-both-forms',
+    ])
   })
 
   test('a skip is no pass, unless the short form skips a test of the long one', () => {
     const outcomesWith = (reason: string): unknown[] => {
-      const skip = `{"status":"skipped","fullName":"b (${reason})","meta":{}}`
-      const checkout = new FakeCheckout({
-        test: doubleOfVitest(PASSING.replace('}]', `},${skip}]`)),
-      })
+      const checkout = new FakeCheckout({ test: doubleOfVitest(withSkip(reason)) })
       checkout.run('test-subjects', 'lan')
       checkout.runLong('lan')
       return ['lan short', 'lan long'].map((key) => checkout.results()[key]?.outcome)
@@ -169,7 +231,7 @@ describe('the recorded results', () => {
   test('a run whose sources change meanwhile is not recorded', () => {
     const edits = `${doubleOfVitest(PASSING)}writeFileSync('docs/lan.md', 'edited')`
     const checkout = new FakeCheckout({ test: edits })
-    assert.match(checkout.run('test-subjects', 'lan').stdout, /lan is not recorded/)
+    assert.match(checkout.run('test-subjects', 'lan').stdout, /lan short is not recorded/)
     assert.ok(!existsSync(join(checkout.folder, 'e2e/results.json')))
   })
 })

@@ -51,13 +51,20 @@ const SUBJECTS = [
 ]
 
 const FILES = {
-  '.gitignore': 'e2e/logs\n',
+  '.gitignore': 'e2e/logs\ncoverage\n',
   'docs/lan.md': '',
-  'e2e/backup/one.spec.ts': '',
-  'e2e/lan/one.spec.ts': "import '../support/kit.ts'",
+  'e2e/backup/one.spec.ts': "import '@mycelium/test-support/long-form'",
+  'e2e/backup/same-in-both-forms.spec.ts': '',
+  'e2e/lan/one.spec.ts': "import '../support/kit.ts'\nimport '@mycelium/test-support/long-form'",
   'scripts/subjects/subjects.ts': `export const SUBJECTS = ${JSON.stringify(SUBJECTS)}`,
-  'e2e/support/kit.ts': "new URL('../../docs/lan.md', import.meta.url)",
+  'e2e/support/kit.ts': `import '@mycelium/test-support/dnsmasq'
+new URL('../../docs/lan.md', import.meta.url)`,
+  'packages/backup/package.json': '{ "dependencies": { "@mycelium/places": "*" } }',
   'packages/backup/src/index.ts': '',
+  'packages/disk/package.json': '{}',
+  'packages/gateway/package.json': '{ "files": ["prebuilds"] }',
+  'packages/places/package.json': '{ "peerDependencies": { "@mycelium/disk": "*" } }',
+  'test-support/dnsmasq.ts': '',
 }
 
 interface Ran {
@@ -96,10 +103,15 @@ export const SMOKE = []
 export const STATIC_CHECKS = [exitCode('check:tool'), ${'tap' in all ? "tap('check:tap')" : ''}]`,
     )
     for (const [file, text] of Object.entries(FILES)) this.write(file, text)
-    const git = (...args: string[]): unknown => execFileSync('git', args, { cwd: this.folder })
-    git('init', '--quiet')
+    this.#git('init', '--quiet')
+    this.commit()
+  }
+
+  /** Makes an empty commit, and returns its id. */
+  commit(): string {
     const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.com']
-    git(...author, 'commit', '--quiet', '--no-gpg-sign', '--allow-empty', '--message=start')
+    this.#git(...author, 'commit', '--quiet', '--no-gpg-sign', '--allow-empty', '--message=next')
+    return this.#git('rev-parse', 'HEAD')
   }
 
   /** Writes a file, and returns a function that undoes this. */
@@ -124,6 +136,10 @@ export const STATIC_CHECKS = [exitCode('check:tool'), ${'tap' in all ? "tap('che
   results(): Readonly<Record<string, Result>> {
     const text = readFileSync(join(this.folder, 'e2e/results.json'), 'utf8')
     return JSON.parse(text) as Record<string, Result>
+  }
+
+  #git(...args: readonly string[]): string {
+    return execFileSync('git', args, { cwd: this.folder, encoding: 'utf8' })
   }
 
   #run(name: string, args: readonly string[], MYCELIUM_LONG_TESTS: string): Ran {

@@ -15,7 +15,8 @@ function standing(name: string, state: Standing['state'], minutes: number, day?:
   const outcome = state === 'stale' ? 'passed' : state
   const date = new Date(Date.UTC(2027, 0, day ?? 0)).toISOString()
   const result = { outcome, seconds: minutes * 60, date, commit: '', hash: '' }
-  return { subject, form: 'short', state, result: day === undefined ? undefined : result }
+  const judged = { key: name, state, isKnown: state === 'passed' }
+  return { ...judged, subject, form: 'short', result: day === undefined ? undefined : result }
 }
 
 /** Runs a plan in two lanes. Returns the minute at which each subject starts, and those left. */
@@ -91,7 +92,14 @@ test('a recorded run takes unknown outcomes first, and keeps to its budget', asy
     standing('late', 'stale', 20, 5),
   ]
   assert.deepEqual(await simulate(planRecorded(standings, 60 * MINUTE_MS)), {
-    starts: ['changed 0', 'skipped 0', 'passed 45'],
+    starts: ['skipped 0', 'changed 0', 'passed 45'],
     left: ['huge', 'late'],
   })
+})
+
+test('a recorded run leaves no lane idle before an exclusive subject or at its end', async () => {
+  const minutes = { one: 5, exclusive1: 1, two: 5, long: 10, exclusive2: 2 }
+  const standings = Object.entries(minutes).map(([name, some]) => standing(name, 'stale', some, 1))
+  const { starts } = await simulate(planRecorded(standings, Infinity))
+  assert.deepEqual(starts, ['exclusive2 0', 'exclusive1 2', 'long 3', 'one 3', 'two 8'])
 })

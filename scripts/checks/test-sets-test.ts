@@ -9,6 +9,7 @@ import { FORMS } from '../subjects/subject.ts'
 import { SUBJECTS } from '../subjects/subjects.ts'
 import { PACKAGE_NAMES } from '../../test-support/package-paths.ts'
 import { root } from '../../test-support/system.ts'
+import { References } from '../ci/references.ts'
 import { Sources } from '../ci/subject-hash.ts'
 import { matchingFiles, QUICK_PROJECTS, stepsOf, testFilesOf } from '../ci/test-sets.ts'
 
@@ -56,10 +57,10 @@ test('each check is static, the coverage gate, or a step of one short form', () 
   )
 })
 
-test('each subject has two forms, whose scripts exist, and names the packages of its tests', () => {
+test('each form has steps whose scripts exist, and a subject names the packages of its tests', () => {
   assert.equal(new Set(SUBJECTS.map(({ name }) => name)).size, SUBJECTS.length)
   for (const subject of SUBJECTS) {
-    for (const steps of FORMS.map((form) => stepsOf(subject, form))) {
+    for (const steps of FORMS.filter((form) => subject[form]).map((one) => stepsOf(subject, one))) {
       assert.ok(steps.length > 0, subject.name)
       for (const { script } of steps) assert.ok(script in scripts, script)
     }
@@ -88,13 +89,35 @@ test('CI always runs npm test, the tutorial, the first command and the checks of
   )
 })
 
-test('a hash covers the pages that its tests read, and no others', () => {
+test('a hash covers what a subject runs and reads, and no other pages or shared code', () => {
   const sources = new Sources()
-  const readersOf = (file: string): string[] =>
-    SUBJECTS.filter((subject) => sources.inputsOf(subject).includes(file)).map(({ name }) => name)
-  assert.deepEqual(readersOf('docs/tutorials/first-deploy.md'), ['stock', 'tutorial'])
-  assert.deepEqual(readersOf('docs/explanation/architecture.md'), [])
-  assert.ok(readersOf('packages/backup/src/index.ts').includes('backup'))
+  const inputs = SUBJECTS.map((one) => [one.name, sources.inputsOf(one, 'short').all] as const)
+  const usersOf = (file: string): string[] =>
+    inputs.filter(([, files]) => files.includes(file)).map(([name]) => name)
+  assert.deepEqual(usersOf('docs/explanation/architecture.md'), ['quick'])
+  assert.ok(usersOf('docs/tutorials/first-deploy.md').includes('stock'))
+  assert.ok(usersOf('packages/rhizomorph/src/index.ts').includes('vms'))
+  assert.ok(!usersOf('packages/kubernetes/src/index.ts').includes('native'))
+  assert.ok(usersOf('test-support/pebble.ts').includes('https'))
+  assert.ok(!usersOf('test-support/pebble.ts').includes('vms'))
+  assert.equal(usersOf('scripts/build/bundle.ts').length, SUBJECTS.length)
+})
+
+test('each file that differs in the long form is used by a long form', () => {
+  const references = new References()
+  const sources = new Sources()
+  const reached = SUBJECTS.filter(({ long }) => long).flatMap((subject) => {
+    const steps = stepsOf(subject, 'long')
+    // The hash has all files beside the tests, so it says too little about those of vitest.
+    const programs = steps.some(({ args }) => !args.some((arg) => arg.endsWith('.spec.ts')))
+    const specs = steps.flatMap(({ args }) => args.filter((arg) => arg.endsWith('.spec.ts')))
+    return [
+      ...references.usedBy(specs).files,
+      ...(programs ? sources.inputsOf(subject, 'long').all : []),
+    ]
+  })
+  const differing = run('git', 'grep', '-lE', '/long-form|MYCELIUM_LONG_TESTS', '--', '*.ts')
+  assert.deepEqual(new Set(differing.match(/.+/g)).difference(new Set(reached)), new Set())
 })
 
 test('each package that has system tests has a smoke test', () => {

@@ -28,7 +28,7 @@ export function plannedJob({ standing: { subject, form }, startByMs }: Planned):
 }
 
 export function subjectJob(subject: Subject, form: FormName): Job {
-  const { needs = [], isExclusive = false } = subject[form]
+  const { needs = [], isExclusive = false } = subject[form] ?? {}
   const name = form === 'short' ? subject.name : `${subject.name} (long)`
   const steps = stepsOf(subject, form)
   const timing = { isExclusive, startByMs: Infinity }

@@ -59,7 +59,7 @@ export async function runScript({ script, args, env, timeoutMs, log }: Script): 
   }
   underWay.add(end)
   const timeout = setTimeout(() => {
-    output.stderr += `\n${script} was ended after ${timeoutMs / 60_000} minutes\n`
+    output.stderr += `\n${script} was ended after ${Math.round(timeoutMs / 60_000)} minutes\n`
     end()
   }, timeoutMs)
   const closed = once(child, 'close')

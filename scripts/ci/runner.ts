@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join, relative } from 'node:path'
-import type { FormName, Step } from '../subjects/subject.ts'
+import type { Step } from '../subjects/subject.ts'
 import { EXIT_MACHINE_LACKS, root } from '../../test-support/system.ts'
 import {
   addCounts,
@@ -17,8 +17,10 @@ import {
   summarize,
 } from './ci-report.ts'
 import { type Job, toolsOf } from './jobs.ts'
-import { type Ended, runScript } from './run-script.ts'
+import { type Ended, runScript, type Script } from './run-script.ts'
 import { runInLanes } from './schedule.ts'
+
+export type OnEnd = (counts: Counts, seconds: number) => void
 
 export interface RunnerInit {
   /** If true, a job fails if its tools cannot be installed. Otherwise its tests skip themselves. */
@@ -26,12 +28,14 @@ export interface RunnerInit {
   /** Further environment variables for the steps that run vitest. */
   readonly vitestEnv?: NodeJS.ProcessEnv
   /** It is called before a job's steps, and returns a function that gets their result. */
-  readonly onStart?: (job: Job) => (counts: Counts, seconds: number) => void
+  readonly onStart?: (job: Job) => OnEnd
 }
 
 const LOGS = join(root, 'e2e/logs')
-/** The time limits of one step. */
-const TIMEOUTS_MS: Readonly<Record<FormName, number>> = { short: 30 * 60_000, long: 8 * 3_600_000 }
+/** The time limit of an installation, and of each step of a short form. */
+const SHORT_MS_MAX = 30 * 60_000
+/** The time limit of all steps of a long form together. */
+const LONG_MS_MAX = 2 * 3_600_000
 const ONLY_LONG = /only in the long form/
 const IS_ROOT = process.getuid?.() === 0
 
@@ -84,7 +88,9 @@ export class Runner {
     const parts = job.needs.includes('root') && !IS_ROOT ? [skippedWith('it needs root')] : []
     const outputs = [failed?.stderr.trim() ?? '']
     for (const step of job.steps) {
-      const { counts, ended } = await this.#runStep(job, step, log)
+      const restMs = Math.max(1, startMs + LONG_MS_MAX - performance.now())
+      const timeoutMs = job.form === 'long' ? restMs : SHORT_MS_MAX
+      const { counts, ended } = await this.#runStep(job, step, { log, timeoutMs })
       parts.push(job.steps.length === 1 ? counts : named(step.script, counts))
       outputs.push(describeStep(counts, ended, log))
     }
@@ -96,7 +102,11 @@ export class Runner {
     onEnd?.({ ...all, skipped }, seconds)
   }
 
-  async #runStep(job: Job, step: Step, log: string): Promise<{ counts: Counts; ended: Ended }> {
+  async #runStep(
+    job: Job,
+    step: Step,
+    { log, timeoutMs }: Pick<Script, 'log' | 'timeoutMs'>,
+  ): Promise<{ counts: Counts; ended: Ended }> {
     const isVitest = step.report === 'vitest'
     const json = log.replace(/log$/, 'json')
     rmSync(json, { force: true })
@@ -112,7 +122,7 @@ export class Runner {
         ...(job.subject === undefined && { GOGC: '400' }),
         ...(isVitest && this.#init.vitestEnv),
       },
-      timeoutMs: TIMEOUTS_MS[job.form],
+      timeoutMs,
       log,
     })
     // Root can install everything, so for root a missing tool is a failure.
@@ -133,7 +143,7 @@ export class Runner {
   #install(tools: readonly string[]): Promise<Ended[]> {
     const missing = [...new Set(tools)].filter((tool) => !this.#installations.has(tool))
     if (missing.length > 0) {
-      const init = { env: {}, timeoutMs: TIMEOUTS_MS.short, log: join(LOGS, 'install.log') }
+      const init = { env: {}, timeoutMs: SHORT_MS_MAX, log: join(LOGS, 'install.log') }
       const installation = runScript({ ...init, script: 'ci:install', args: missing })
       for (const tool of missing) this.#installations.set(tool, installation)
     }

@@ -37,20 +37,17 @@ export function planCi(standings: readonly Standing[]): Planned[] {
 }
 
 /**
- * Plans a run that records: first the subjects whose outcome with today's sources is unknown, and
- * the oldest first. A subject starts only if its last duration fits into the rest of the budget.
+ * Plans a run that records: first the subjects whose outcome with today's sources is unknown. The
+ * exclusive ones come first and then the longest, so that no lane waits long for another. A subject
+ * starts only if its last duration fits into the rest of the budget.
  */
 export function planRecorded(standings: readonly Standing[], budgetMs: number): Planned[] {
-  const all = oldestFirst(standings)
-  return [...all.filter((one) => !isKnown(one)), ...all.filter(isKnown)].map((standing) => ({
-    standing,
-    startByMs: budgetMs - (standing.result?.seconds ?? 0) * 1000,
-  }))
-}
-
-/** Returns true if another run with today's sources could not change the result for the better. */
-export function isKnown({ state }: Standing): boolean {
-  return state === 'passed' || state === 'failed'
+  const secondsOf = ({ result }: Standing): number => result?.seconds ?? 0
+  const rankOf = ({ isKnown, subject, form }: Standing): number =>
+    (isKnown ? 2 : 0) + (subject[form]?.isExclusive ? 0 : 1)
+  return standings
+    .toSorted((one, other) => rankOf(one) - rankOf(other) || secondsOf(other) - secondsOf(one))
+    .map((standing) => ({ standing, startByMs: budgetMs - secondsOf(standing) * 1000 }))
 }
 
 export interface Lanes<Job> {

@@ -4,16 +4,19 @@ import { join, resolve } from 'node:path'
 import { SMOKE } from '../subjects/quick.ts'
 import { type FormName, type Step, type Subject, vitest } from '../subjects/subject.ts'
 import { root } from '../../test-support/system.ts'
+import { References } from './references.ts'
 
 /** The vitest projects that `npm test` runs without a filter. */
 export const QUICK_PROJECTS: readonly string[] = ['unit', 'searches', 'smoke']
+/** The only module from which a test learns its form. */
+const LONG_FORM = 'test-support/long-form.ts'
 
 /** Returns the files that match patterns. Throws if one matches no file. */
 export function matchingFiles(patterns: readonly string[]): string[] {
   return patterns.flatMap((pattern) => {
     const files = globSync(pattern, { cwd: root })
     if (files.length > 0) return files
-    throw new Error(`The manifest in e2e/ names ${pattern}, which does not exist`)
+    throw new Error(`The manifest of subjects names ${pattern}, which does not exist`)
   })
 }
 
@@ -38,9 +41,15 @@ export function selectsSystemTests(filters: readonly string[]): boolean {
   return files.some((file) => parts.some((part) => file.includes(part)))
 }
 
+/** Returns the test files that use long-form.ts. The others would only repeat the short form. */
+function withLongForm(files: readonly string[]): string[] {
+  const references = new References()
+  return files.filter((file) => references.usedBy([file]).files.has(LONG_FORM))
+}
+
 export function stepsOf(subject: Subject, form: FormName): Step[] {
-  const files = testFilesOf(subject)
+  const files = form === 'short' ? testFilesOf(subject) : withLongForm(testFilesOf(subject))
   // The runner runs several subjects at once, so each gets one worker.
   const tests = files.length === 0 ? [] : [vitest('test', '--no-file-parallelism', ...files)]
-  return [...tests, ...(subject[form].steps ?? subject.short.steps ?? [])]
+  return [...tests, ...(subject[form]?.steps ?? subject.short.steps ?? [])]
 }

@@ -1,16 +1,24 @@
 /** Runs subjects and records their results, for `npm run test:all` and `npm run test:long`. */
 import { spawnSync } from 'node:child_process'
-import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { type FormName, tap } from '../subjects/subject.ts'
 import { SUBJECTS } from '../subjects/subjects.ts'
 import { IS_LONG_FORM } from '../../test-support/long-form.ts'
-import { root } from '../../test-support/system.ts'
+import { COVERAGE_ENV, CoverageReports } from './coverage-reports.ts'
 import { checkJob, type Job, plannedJob, STATIC_JOBS, subjectJob, toolsOf } from './jobs.ts'
-import { describeStanding, outcomeOf, record, type Standing, standingsOf } from './results.ts'
-import { Runner, type RunnerInit } from './runner.ts'
-import { isKnown, planRecorded } from './schedule.ts'
+import {
+  COVERAGE_KEY,
+  coverageStanding,
+  describeStanding,
+  outcomeOf,
+  record,
+  type Result,
+  type Standing,
+  standingsOf,
+} from './results.ts'
+import { type OnEnd, Runner } from './runner.ts'
+import { planRecorded } from './schedule.ts'
 import { Sources } from './subject-hash.ts'
 import { testFilesOf } from './test-sets.ts'
 
@@ -18,11 +26,11 @@ const FORM: FormName = IS_LONG_FORM ? 'long' : 'short'
 const COMMAND = IS_LONG_FORM ? 'test:long' : 'test:all'
 const USAGE = `usage: npm run ${COMMAND} -- [SUBJECT]... [--resume] [--budget TIME] [--list]
 
-Runs the ${FORM} form of the subjects (default: all), the stalest first, and records the results in
-e2e/results.json. Without arguments, test:all also runs the static checks and the coverage gate.
+Runs the ${FORM} form of the subjects (default: all), and records the results in e2e/results.json.
+Without a subject, test:all also runs the coverage gate, and without any argument the static checks.
 Other arguments are filters and options for vitest, as for \`npm test\`, and record nothing.
 
-  --resume       leave out the subjects that have passed or failed with today's sources
+  --resume       leave out the subjects that have passed, or have failed with today's sources
   --budget TIME  start only what is expected to end within this time, such as 90m or 8h
   --list         show the subjects and their results, and run nothing
   -h, --help     show this text`
@@ -33,7 +41,6 @@ const OPTIONS = {
   help: { type: 'boolean', short: 'h' },
 } as const
 const UNITS_MS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000 }
-const COVERAGE = join(root, 'coverage')
 
 const { values, positionals } = parseArgs({ options: OPTIONS, strict: false })
 const strangers = [
@@ -59,41 +66,70 @@ async function runFiltered(): Promise<void> {
 async function runSubjects(): Promise<void> {
   const budgetMs = values.budget === undefined ? Infinity : parseBudget(String(values.budget))
   const subjects = SUBJECTS.filter(({ name }) => !positionals[0] || positionals.includes(name))
-  const all = standingsOf(subjects, FORM, new Sources())
-  if (values.list) return list(all)
-  const standings = values.resume ? all.filter((one) => !isKnown(one)) : all
-  if (standings.length === 0) return list(all)
-  const jobs = planRecorded(standings, budgetMs).map(plannedJob)
-  if (FORM === 'short' && process.argv.length === 2) return await runWithCoverage(jobs)
-  const runner = new Runner({ onStart: recordResult })
-  await runner.run(jobs)
-  runner.finish()
-}
-
-async function runWithCoverage(jobs: readonly Job[]): Promise<void> {
-  rmSync(COVERAGE, { recursive: true, force: true })
-  const vitestEnv = {
-    MYCELIUM_WORKER_COVERAGE: join(COVERAGE, 'workers'),
-    MYCELIUM_CHILD_COVERAGE: join(COVERAGE, 'children'),
-  }
-  const runner = new Runner({ onStart: recordResult, vitestEnv })
-  await runner.run([...STATIC_JOBS, ...jobs])
-  await runner.run([checkJob(tap('check:coverage'))])
-  runner.finish()
-}
-
-function recordResult({ subject, name }: Job): ReturnType<Required<RunnerInit>['onStart']> {
-  if (subject === undefined) return () => {}
   const sources = new Sources()
-  const hash = sources.hashOf(subject, FORM)
-  return (counts, seconds) => {
-    const date = new Date().toISOString().replace(/[.]\d+/, '')
-    const result = { outcome: outcomeOf(counts), seconds, date, commit: sources.commit, hash }
-    if (new Sources().hashOf(subject, FORM) !== hash) {
-      console.log(`${name} is not recorded, because its sources changed while it ran`)
-    } else if (!record(subject, FORM, result)) {
-      console.log(`${name} stays recorded as failed, because its sources have not changed since`)
+  const all = standingsOf(subjects, FORM, sources)
+  if (values.list) return list(all)
+  const needsGate = !values.resume || !coverageStanding(sources).isKnown
+  if (FORM === 'short' && !positionals[0] && needsGate) return await runWithGate(all, budgetMs)
+  const standings = all.filter(({ isKnown }) => !values.resume || !isKnown)
+  if (positionals[0] && all.length === 0) refuse(`${positionals[0]} has no long form`)
+  if (standings.length === 0) return list(all)
+  const runner = new Runner({ onStart: recordForm })
+  await runner.run(planRecorded(standings, budgetMs).map(plannedJob))
+  runner.finish()
+}
+
+/** Runs short forms with coverage, and then the gate if all subjects have been measured. */
+async function runWithGate(all: readonly Standing[], budgetMs: number): Promise<void> {
+  const sources = new Sources()
+  const hash = sources.hashOfProduct()
+  const reports = new CoverageReports(hash, values.resume === true)
+  const gate = checkJob(tap('check:coverage'))
+  const onStart = (job: Job): OnEnd => {
+    if (job === gate) return recorder(COVERAGE_KEY, (now) => ({ hash: now.hashOfProduct() }))
+    const onEnd = recordForm(job)
+    return (counts, seconds) => {
+      if (job.subject !== undefined) reports.add(job.subject)
+      onEnd(counts, seconds)
     }
+  }
+  const runner = new Runner({ onStart, vitestEnv: COVERAGE_ENV })
+  const standings = all.filter(
+    (one) => !values.resume || !one.isKnown || reports.lacks(one.subject),
+  )
+  const jobs = planRecorded(standings, budgetMs).map(plannedJob)
+  await runner.run([...(process.argv.length === 2 ? STATIC_JOBS : []), ...jobs])
+  if (new Sources().hashOfProduct() !== hash) {
+    console.log('The coverage gate did not run, because the packages changed during the run.')
+  } else if (SUBJECTS.some((subject) => reports.lacks(subject))) {
+    console.log('The coverage gate needs all subjects. Run the others with --resume.')
+  } else await runner.run([gate])
+  runner.finish()
+}
+
+function recordForm({ subject }: Job): OnEnd {
+  if (subject === undefined) return () => {}
+  return recorder(`${subject.name} ${FORM}`, (sources) => {
+    const { hash, ownHash } = sources.hashesOf(subject, FORM)
+    return FORM === 'long' ? { hash, ownHash } : { hash }
+  })
+}
+
+/** Returns a function that records the result of a job which starts now. */
+function recorder(
+  key: string,
+  hashesOf: (now: Sources) => Pick<Result, 'hash' | 'ownHash'>,
+): OnEnd {
+  const sources = new Sources()
+  const hashes = hashesOf(sources)
+  return (counts, seconds) => {
+    if (hashesOf(new Sources()).hash !== hashes.hash) {
+      return console.log(`${key} is not recorded, because its sources changed while it ran`)
+    }
+    const date = new Date().toISOString().replace(/[.]\d+/, '')
+    const { commit } = sources
+    const why = record(key, { outcome: outcomeOf(counts), seconds, date, commit, ...hashes })
+    if (why !== undefined) console.log(`${key} stays recorded as failed, because ${why}`)
   }
 }
 
@@ -101,9 +137,9 @@ function list(standings: readonly Standing[]): void {
   for (const standing of standings) {
     const { packages, needs, [FORM]: form } = standing.subject
     const named = packages.length > 10 ? 'all' : packages.join(', ')
-    const allNeeds = [...needs, ...(form.needs ?? [])].join(', ') || 'nothing'
+    const allNeeds = [...needs, ...(form?.needs ?? [])].join(', ') || 'nothing'
     console.log(describeStanding(standing))
-    console.log(`    ${FORM === 'long' ? 'adds ' : ''}${form.covers}`)
+    console.log(`    ${FORM === 'long' ? 'adds ' : ''}${form?.covers}`)
     console.log(`    packages: ${named}; needs: ${allNeeds}`)
   }
 }

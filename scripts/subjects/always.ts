@@ -8,7 +8,7 @@ export const ALWAYS: readonly Subject[] = [
     packages: PACKAGE_NAMES,
     needs: ['qemu', 'acme', 'stock-programs'],
     isAlways: true,
-    reads: ['{packages,components}/*/{test,sim,examples}/**'],
+    reads: ['{packages,components}/*/{*.md,{test,sim,examples}/**}', 'docs/**', '*.md'],
     short: {
       covers: '`npm test`: unit tests, short searches and smoke tests',
       steps: [vitest('test')],

@@ -137,7 +137,6 @@ export const NETWORK_SUBJECTS: readonly Subject[] = [
     needs: ['root', 'pods', 'stock-programs'],
     tests: systemTests('kubernetes', 'cni', 'csi'),
     short: { covers: 'the network and the volumes of pods, and the supervisor of Kubernetes' },
-    long: { covers: 'nothing' },
   },
   {
     name: 'processes',

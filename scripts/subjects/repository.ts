@@ -25,7 +25,6 @@ export const REPOSITORY_SUBJECTS: readonly Subject[] = [
       covers: 'the models of hung disks and paused processes, and their known bugs',
       steps: [tap('check:models')],
     },
-    long: { covers: 'nothing' },
   },
   {
     name: 'native',
@@ -46,7 +45,6 @@ export const REPOSITORY_SUBJECTS: readonly Subject[] = [
       covers: "that these packages' own tests run 80 % of their lines",
       steps: [tap('check:own-coverage')],
     },
-    long: { covers: 'nothing' },
   },
   {
     name: 'packaging',

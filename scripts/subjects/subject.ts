@@ -54,7 +54,7 @@ export interface Form {
 export interface Subject {
   /** Its name, and that of its directory in `e2e/` if it has one. */
   readonly name: string
-  /** The packages that it covers. A change to one of them makes its results stale. */
+  /** The packages that it is about. A change to one of them always makes both results stale. */
   readonly packages: readonly string[]
   readonly needs: readonly Need[]
   /** Patterns for its test files outside its directory, from the root of the repository. */
@@ -64,7 +64,8 @@ export interface Subject {
   /** If true, CI always runs its short form. */
   readonly isAlways?: boolean
   readonly short: Form
-  readonly long: Form
+  /** It has only the test files that use `test-support/long-form.ts`. */
+  readonly long?: Form
 }
 
 /** Returns a step whose script prints TAP. */
