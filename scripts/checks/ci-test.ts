@@ -24,6 +24,10 @@ const withSkip = (reason: string): string =>
 const namesIn = (stdout: string): string[] =>
   [...stdout.matchAll(/^(?:ok|FAILED) +\d+ s {2}(.*): /gm)].map(([, name = '']) => name).sort()
 
+/** Returns the keys of the results that `release:ready` lists in a state. */
+const keysIn = (checkout: FakeCheckout, state: string): string[] =>
+  checkout.run('release-ready').stdout.match(new RegExp(`^\\w+ \\w+(?= +${state} )`, 'gm')) ?? []
+
 describe('.ci/run', () => {
   test('passes, with the reasons of what was skipped before the last line', () => {
     const tap = tapOf('ok 1 - a\nok 2 - b # SKIP no KVM\n# say: 92 %\n1..2')
@@ -110,11 +114,7 @@ describe('.ci/run, ended', () => {
   }
 })
 
-describe('the recorded results', () => {
-  /** Returns the keys of the results that `release:ready` lists in a state. */
-  const keysIn = (checkout: FakeCheckout, state: string): string[] =>
-    checkout.run('release-ready').stdout.match(new RegExp(`^\\w+ \\w+(?= +${state} )`, 'gm')) ?? []
-
+describe('release:ready', () => {
   test('a release is ready after both forms, until a file changes that a subject runs', () => {
     const checkout = new FakeCheckout()
     const { stdout } = checkout.run('test-subjects')
@@ -166,7 +166,9 @@ describe('the recorded results', () => {
     checkout.write('e2e/frozen-commit', checkout.commit())
     assert.deepEqual(staleAfter('packages/places/src/index.ts'), ['backup long'])
   })
+})
 
+describe('the recorded results', () => {
   test('a failure stays until the form passes with other sources', () => {
     const checkout = new FakeCheckout({ test: doubleOfVitest(PASSING, 1) })
     const runBackup = (): string => checkout.run('test-subjects', '--resume', 'backup').stdout
@@ -200,17 +202,6 @@ describe('the recorded results', () => {
     assert.deepEqual(resume(), ['backup', 'check:coverage', 'lan', 'quick'])
   })
 
-  test('a long form leaves out the files that would only repeat the short form', () => {
-    const test = `${doubleOfVitest(PASSING, 1)}console.log(process.argv.join(' '))`
-    const filesIn = ({ stdout }: { stdout: string }): unknown => stdout.match(/[\w-]+(?=[.]spec)/g)
-    const checkout = new FakeCheckout({ test })
-    assert.deepEqual(filesIn(checkout.runLong('backup')), ['one'])
-    assert.deepEqual(filesIn(checkout.run('test-subjects', 'backup')), [
-      'one',
-      'same-in-both-forms',
-    ])
-  })
-
   test('a skip is no pass, unless the short form skips a test of the long one', () => {
     const outcomesWith = (reason: string): unknown[] => {
       const checkout = new FakeCheckout({ test: doubleOfVitest(withSkip(reason)) })
@@ -237,6 +228,17 @@ describe('the recorded results', () => {
 })
 
 describe('test:long', () => {
+  test('a long form leaves out the files that would only repeat the short form', () => {
+    const test = `${doubleOfVitest(PASSING, 1)}console.log(process.argv.join(' '))`
+    const filesIn = ({ stdout }: { stdout: string }): unknown => stdout.match(/[\w-]+(?=[.]spec)/g)
+    const checkout = new FakeCheckout({ test })
+    assert.deepEqual(filesIn(checkout.runLong('backup')), ['one'])
+    assert.deepEqual(filesIn(checkout.run('test-subjects', 'backup')), [
+      'one',
+      'same-in-both-forms',
+    ])
+  })
+
   test('resumes, keeps to a budget, and refuses an unknown subject', () => {
     const checkout = new FakeCheckout()
     checkout.runLong('lan')

@@ -57,7 +57,7 @@ test('each check is static, the coverage gate, or a step of one short form', () 
   )
 })
 
-test('each form has steps whose scripts exist, and a subject names the packages of its tests', () => {
+test('each subject has steps whose scripts exist, and names the packages of its tests', () => {
   assert.equal(new Set(SUBJECTS.map(({ name }) => name)).size, SUBJECTS.length)
   for (const subject of SUBJECTS) {
     for (const steps of FORMS.filter((form) => subject[form]).map((one) => stepsOf(subject, one))) {
@@ -94,7 +94,7 @@ test('a hash covers what a subject runs and reads, and no other pages or shared 
   const inputs = SUBJECTS.map((one) => [one.name, sources.inputsOf(one, 'short').all] as const)
   const usersOf = (file: string): string[] =>
     inputs.filter(([, files]) => files.includes(file)).map(([name]) => name)
-  assert.deepEqual(usersOf('docs/explanation/architecture.md'), ['quick'])
+  assert.deepEqual(usersOf('docs/explanation/architecture.md'), ['quick', 'tooling'])
   assert.ok(usersOf('docs/tutorials/first-deploy.md').includes('stock'))
   assert.ok(usersOf('packages/rhizomorph/src/index.ts').includes('vms'))
   assert.ok(!usersOf('packages/kubernetes/src/index.ts').includes('native'))

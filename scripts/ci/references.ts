@@ -18,6 +18,7 @@ export interface Used {
 const IN_TYPESCRIPT = /(?<=['"`]|\}\/)[\w@./-]+(?=['"`]|\$\{)/g
 /** A word that may be a path, without a variable that it begins with. */
 const IN_SHELL = /(?<=^|[\s'"=(]|\}\/|\$\w+\/)[\w.][\w./-]*/gm
+const COMMENTS = /^ *(?:\/[*/]|[*#] ).*/gm
 /** The manifest and the files that start a build name much that a test does not run. */
 const LISTS = /^(?:scripts\/subjects\/|scripts\/with-node[.]sh|test-support\/fresh-build[.]ts)/
 /** These directories hold nothing that a test could use by naming them. */
@@ -55,13 +56,17 @@ export class References {
 function namedIn(file: string): string[] {
   if (!/[.](?:ts|sh)$/.test(file) || LISTS.test(file)) return []
   const pattern = file.endsWith('.ts') ? IN_TYPESCRIPT : IN_SHELL
-  const words = new Set(readFileSync(join(root, file), 'utf8').match(pattern))
+  const words = new Set(
+    readFileSync(join(root, file), 'utf8').replaceAll(COMMENTS, '').match(pattern),
+  )
   return [...words].flatMap((word) => {
     const [module, name, rest] = MODULE.exec(word) ?? []
     if (name === 'test-support') return filesAt(`test-support/${rest}.ts`)
     if (module !== undefined) return [module]
     // A bare name, such as README.md, mostly belongs to a file that a test makes.
     const paths = [join(dirname(file), word), ...(/\w\/\w/.test(word) ? [join(word)] : [])]
+    // The kits run the programs beside a test by their bare names.
+    if (/^[\w-]+$/.test(word)) paths.push(join(dirname(file), `programs/${word}.ts`))
     return paths
       .map((path) => path.replace(/\/$/, ''))
       .filter((path) => !path.startsWith('.') && !file.startsWith(`${path}/`))

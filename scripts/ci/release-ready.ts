@@ -1,4 +1,4 @@
-/** Fails unless every form and the coverage gate have a pass that counts, and no changeset is left. */
+/** Fails if a form or the coverage gate lacks a pass that counts, or if a changeset is left. */
 import { globSync } from 'node:fs'
 import { FORMS } from '../subjects/subject.ts'
 import { SUBJECTS } from '../subjects/subjects.ts'
