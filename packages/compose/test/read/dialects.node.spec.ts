@@ -24,7 +24,8 @@ describe('an Umbrel app', () => {
     const { source, ports, warnings, textOf } = await read({
       'docker-compose.yml': compose,
       'umbrel-app.yml': 'id: garden\nport: 3456\ndependencies:\n  - sensors\n',
-      'exports.sh': `export APP_GARDEN_IP="10.21.21.7" # fixed
+      'exports.sh': `export APP_GARDEN_NET=10.21.21
+export APP_GARDEN_IP="\${APP_GARDEN_NET:?no network}.7" # fixed
 export APP_GARDEN_KEY=$(derive_entropy "garden" | head -c32)
 export APP_GARDEN_RUN="$(hostname)"`,
       'web.conf.template': 'listen $APP_GARDEN_IP',

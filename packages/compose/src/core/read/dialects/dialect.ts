@@ -105,10 +105,10 @@ export class TemplateVariables {
     return markOf(name)
   }
 
-  /** Replaces `$NAME`, `${NAME}` and `${NAME:-default}` in a text, as a shell would. */
+  /** Replaces `$NAME`, `${NAME}`, `${NAME:-default}` and `${NAME:?}`. Unset names are empty. */
   expand(text: string): string {
     return text.replaceAll(
-      /\$(?:\{([A-Za-z_]\w*)(?::?-([^{}]*))?\}|([A-Za-z_]\w*))/g,
+      /\$(?:\{([A-Za-z_]\w*)(?::?(?:-([^{}]*)|\?[^{}]*))?\}|([A-Za-z_]\w*))/g,
       (_, braced?: string, fallback?: string, bare?: string) =>
         this.counted(this.get(braced ?? bare ?? '') || (fallback ?? '')),
     )
