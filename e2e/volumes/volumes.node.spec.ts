@@ -198,8 +198,8 @@ it('accept-loss continues with a stale replica when the in-sync one is lost', as
   await bob.start()
   await vi.waitFor(async () => {
     const { stdout } = await ann.type('show moved')
-    expect(stdout).toContain('ann  missing')
-    expect(stdout).toContain('bob  stale, behind since')
+    expect(stdout).toMatch(/^ann +missing/m)
+    expect(stdout).toMatch(/^bob +stale, behind since/m)
     expect(stdout).toContain('volume accept-loss moved')
   }, PATIENCE)
   const said = await vi.waitFor(() => must('volume', 'accept-loss', 'moved', ...ann.at), PATIENCE)

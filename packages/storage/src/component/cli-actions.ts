@@ -150,14 +150,13 @@ function findingsOf({ repairedBytes, lostBytes, damagedSnapshots = [] }: ScrubRe
 function linesOf(view: VolumeView): readonly string[] {
   const { scrub, belongsTo } = view
   const ago = renderDuration(Math.max(0, Date.now() - (scrub?.at ?? 0)))
-  const [first, ...others] = view.copies.map((copy) => [copy.name ?? copy.node, wordsOf(copy)])
+  const replicas = view.copies.map((copy) => [copy.name ?? copy.node, wordsOf(copy)])
   const ofReplicas = [
     ['data path', view.dataPath],
     ['scrubbed', scrub ? `${ago} ago: ${findingsOf(scrub)}` : 'not yet'],
     ['replicas', `${view.copiesWanted} wanted, ${view.copiesMin} needed for a write`],
-    ...(first ? renderTable(first, others) : []).map((line) => ['', line]),
   ]
-  return renderTable(
+  const facts = renderTable(
     ['volume', belongsTo === undefined ? view.name : `${view.name}, of ${belongsTo}`],
     [
       ['state', `${view.state}: ${view.message}`],
@@ -170,6 +169,8 @@ function linesOf(view: VolumeView): readonly string[] {
       ...(view.engine === 'ceph' ? [['engine', view.engine]] : ofReplicas),
     ],
   )
+  // Only a table with a head is laid out again when the id of a former member becomes its name.
+  return replicas.length > 0 ? [...facts, '', ...renderTable(['NODE', 'REPLICA'], replicas)] : facts
 }
 
 function wordsOf(copy: VolumeView['copies'][number]): string {
