@@ -56,11 +56,12 @@ export const volumesComponent: Component = defineComponent({
     remedyOf: (error) => REMEDIES[codeOf(error)],
     history: {
       ...commandEvents('volume', { 'volume.create': 'created', 'volume.delete': 'deleted' }),
-      'state of a volume': ({ volume = '', guest, state, why, isNews }) => {
+      'state of a volume': ({ volume = '', guest, state, why, isNews, isLastReplica }) => {
         if (isNews !== 'true') return undefined
         const isTrouble = state !== 'healthy'
         const what = guest ? `disk of ${guest}` : `volume ${volume}`
-        const message = `The ${what} is ${state}${isTrouble ? `: ${why}` : ' again'}.`
+        const now = isLastReplica === 'true' ? 'works, but has only 1 replica' : 'is healthy again'
+        const message = `The ${what} ${isTrouble ? `is ${state}: ${why}` : now}.`
         return {
           type: `volume.${state}`,
           subject: guest ?? volume,

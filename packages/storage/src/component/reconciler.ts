@@ -378,12 +378,14 @@ export class Reconciler {
       state !== 'incomplete' &&
       copies.some(({ node }) => node === this.#deps.self)
     const guest = guestNameOf(this.volume)
+    const isLastReplica = copies.length === 1 && this.volume.copies > 1
     if (trouble !== this.#loggedTrouble)
       this.#log(trouble === '' ? 'info' : 'warn', 'state of a volume', {
         state,
         why,
         isNews,
         ...(guest && { guest }),
+        ...(isLastReplica && { isLastReplica }),
       })
     if (state !== 'incomplete') this.#toldState = state
     this.#loggedTrouble = trouble

@@ -4,6 +4,7 @@ import { unlessAborted } from '@mycelium/interface/system'
 import { createVirtualClock } from '@mycelium/simulator'
 import { expect, test } from 'vitest'
 import * as z from 'zod'
+import { volumesComponent } from '../../src/component/component.ts'
 import type { PeerRequest, VolumeJob } from '../../src/component/peer-rpc.ts'
 import type { VolumeDefinition } from '../../src/component/definitions/definition.ts'
 import type { VolumeDeps } from '../../src/component/deps.ts'
@@ -11,6 +12,8 @@ import { ReplicaChecks, SILENT_MS } from '../../src/component/peers/replica-chec
 import { VOLUMES_SHAPE } from '../../src/component/settings.ts'
 import { IDLE_MS, Reconciler, REFILLED_MS, UNMONITORED_MS } from '../../src/component/reconciler.ts'
 import type { CopyState, VolumeRecord } from '../../src/core/record.ts'
+
+type Fields = Readonly<Record<string, string | number | boolean>>
 
 const NODES = [...'abc'] as NodeId[]
 const REPLACE_MS = 60_000
@@ -38,6 +41,7 @@ class Scene implements AsyncDisposable {
   readonly asked: string[] = []
   readonly jobs: { readonly plan: string; readonly signal: AbortSignal }[] = []
   readonly warned: string[] = []
+  readonly history: string[] = []
   readonly replicas: ReplicaChecks
   readonly reconciler: Reconciler
   record: VolumeRecord
@@ -56,8 +60,7 @@ class Scene implements AsyncDisposable {
       clock,
       random: { below: () => 0 },
       logger: {
-        log: (level: string, _: string, { why }: { why: string }) =>
-          level === 'warn' && this.warned.push(why),
+        log: (level: string, event: string, fields: Fields) => this.#log(level, event, fields),
       },
       rpc: { ask: async (node: string, request: PeerRequest) => this.#answer(node, request) },
       engine: { discardBrokenCopy: async () => void this.discards++ },
@@ -98,6 +101,13 @@ class Scene implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.reconciler.stop()
+  }
+
+  #log(level: string, event: string, fields: Fields): void {
+    if (level === 'warn') this.warned.push(String(fields['why']))
+    const texts = Object.entries(fields).map(([name, value]) => [name, String(value)] as const)
+    const told = volumesComponent.words?.history?.[event]?.(Object.fromEntries(texts))
+    if (told) this.history.push(told.message)
   }
 
   #members(self: string): object {
@@ -242,6 +252,18 @@ test('replaces the replica of a removed node at once', async () => {
   await using scene = new Scene('a b')
   scene.removed.add('b')
   expect(await scene.after(8_000)).toEqual(['ac'])
+})
+
+test.for([
+  ['a c', 'The volume web is healthy again.'],
+  ['a', 'The volume web works, but has only 1 replica.'],
+] as const)('tells the history what a removed node leaves: %s', async ([left, message]) => {
+  await using scene = new Scene('a b')
+  scene.removed.add('b')
+  await scene.after(8_000)
+  scene.record = recordOf(left)
+  await scene.after(8_000)
+  expect(scene.history).toEqual([expect.stringContaining('is degraded'), message])
 })
 
 test('aborts a job whose plan is obsolete', async () => {
