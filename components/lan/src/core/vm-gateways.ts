@@ -39,14 +39,11 @@ export function conflictOf(
   used: UsedByVms,
 ): string | undefined {
   const host = formatIpv4(address.host)
-  if (used.addresses.has(host))
-    return `a VM has the address ${host} of this gateway: choose another`
+  if (used.addresses.has(host)) return `a VM has the address ${host} of this gateway`
   const same = gateways.filter((other) => other.address.host === address.host)
   const all = [node, ...same.map((other) => other.node)]
   const first = firstOf(all.filter((one) => used.gateways.has(one))) ?? firstOf(all)
-  return first === node
-    ? undefined
-    : `the gateway ${first} has the address ${host} too: choose another address`
+  return first === node ? undefined : `the gateway ${first} has the address ${host} too`
 }
 
 /**

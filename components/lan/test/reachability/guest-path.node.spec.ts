@@ -107,6 +107,13 @@ describe.skipIf(!mayRun)(`a guest has DNS, a way out and its gateway's ports${NO
     expect(await gateway?.run('ip link')).not.toContain('myc-doctor')
   })
 
+  it('unless another gateway has the same address, which the later one reports', async () => {
+    const message = expect.stringContaining(`earlier has the address ${ROUTER} too`) as string
+    const faults = await gateway?.ask('faultsBeside', 'earlier' as NodeId)
+    expect(faults).toMatchObject([{ name: 'gateway-conflict', message }])
+    expect(await gateway?.ask('faultsBeside', 'later' as NodeId)).toEqual([])
+  })
+
   it('unless passt cannot start, which doctor and the gateway report', async () => {
     expect(await gateway?.ask('faults')).toEqual([])
     const refusal = 'Failed to sandbox process'

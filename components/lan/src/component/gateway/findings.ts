@@ -8,6 +8,12 @@ export const FINDINGS = defineFindings({
     message: 'passt does not run, so projects reach no registry and no Internet: {problem}',
     fix: PASST_REMEDY,
   },
+  'gateway-conflict': {
+    scope: 'machine',
+    severity: 'warning',
+    message: 'its gateway serves no project or VM: {problem}',
+    fix: 'give it another address of that subnet, with the setting gateway or up --gateway',
+  },
   'gateway-full': {
     scope: 'network',
     severity: 'warning',

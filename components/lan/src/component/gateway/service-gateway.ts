@@ -213,8 +213,9 @@ export class ServiceGateway<Vm extends NetworkedVm = NetworkedVm> implements Asy
     ]
   }
 
-  /** Reports a passt that fails beside a TAP interface, where the VMs still seem to work. */
+  /** Reports a taken address, or a passt that fails beside a TAP interface. The VMs hide both. */
   get faults(): readonly Finding[] {
+    if (this.#conflict) return [FINDINGS['gateway-conflict']({ problem: this.#conflict })]
     const problems = [...this.#served.values()].map(
       ({ network }) => network && this.#egress?.passt?.problemOf(network.mac),
     )

@@ -237,6 +237,11 @@ const verbs = {
   /** Ends each passt. The VMs are served again within a moment. */
   restartPasst: async () => ownGateway.serve([], []),
   faults: async () => ownGateway.faults,
+  /** Returns the faults that the gateway has while another node offers the same address. */
+  async faultsBeside(twin: NodeId) {
+    ownGateway.serve([], [{ ...ownGateway.asOffered, node: twin }])
+    return ownGateway.faults
+  },
 
   setVlans: async (vlans: readonly Vlan[]) => ownGateway.vlans.set(vlans),
 
