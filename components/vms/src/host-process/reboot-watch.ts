@@ -63,19 +63,23 @@ export class RebootWatch implements Disposable {
     this.#schedule()
   }
 
+  /** Reports the phases of a guest that has booted, and ends before they are final. */
   [Symbol.dispose](): void {
-    this.#isReportDue = false
     this.#cancel()
+    if (this.#isReportDue && this.#timeline.finalAt !== Infinity) this.#report()
+    this.#isReportDue = false
   }
 
   #schedule(): void {
     const { finalAt } = this.#timeline
     if (!this.#isReportDue || finalAt === Infinity) return
     this.#cancel()
-    this.#cancel = this.#deps.clock.schedule(finalAt, () => {
-      this.#isReportDue = false
-      const { phases: phasesMs, isUnfinished } = this.#timeline
-      this.#deps.reporter.rebooted({ fencing: this.#fencing, phasesMs, isUnfinished })
-    })
+    this.#cancel = this.#deps.clock.schedule(finalAt, () => this.#report())
+  }
+
+  #report(): void {
+    this.#isReportDue = false
+    const { phases: phasesMs, isUnfinished } = this.#timeline
+    this.#deps.reporter.rebooted({ fencing: this.#fencing, phasesMs, isUnfinished })
   }
 }
