@@ -18,7 +18,7 @@ export async function describeNow(
 ): Promise<CommandResult<'vm.create'>['vm']> {
   const candidates = await vms.placement.candidates(definition)
   const disk = await vms.volumes.show(definition)
-  const view = now ?? (await vms.leases.view(definition.name))
+  const view = withoutShutOut(vms, now ?? (await vms.leases.view(definition.name)))
   // A host that is not in sync may be syncing, or may have lost power a moment ago.
   const inSync = [view.active, ...standbysIn(view)]
   const others = view.active ? definition.hosts.filter((node) => !inSync.includes(node)) : []
@@ -32,4 +32,12 @@ export async function describeNow(
   const troubles = [broken, delayTroubleOf({ ...vm, isProject }) ?? []].flat()
   const warnings = [...(vm.warnings ?? []), ...troubles.map((one) => toDo(one.message, one.fix))]
   return { ...vm, ...(rules && { rules }), ...(warnings.length > 0 && { warnings }) }
+}
+
+/** The record of a lease may be older than a revocation, as after a restore of the shared state. */
+function withoutShutOut({ nodes }: VmManager, view: VmView): VmView {
+  const { record } = view
+  if (record === undefined) return view
+  const inSync = record.inSync.filter((node) => !nodes.isShutOut(node))
+  return { ...view, record: { ...record, inSync } }
 }

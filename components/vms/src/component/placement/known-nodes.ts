@@ -1,4 +1,5 @@
 import { isReachable, type KnownOffer } from '@mycelium/component'
+import { isRevoked } from '@mycelium/identity'
 import type { AbortOptions, NodeId } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { gatewaysIn, POLL_INTERVAL_MS } from '@mycelium/lan'
@@ -46,6 +47,12 @@ export class KnownNodes {
   get authorities(): readonly NodeId[] {
     const { authorities = [] } = this.#deps.membership.status().network ?? {}
     return authorities.filter((node) => isReachable(this.#deps, node))
+  }
+
+  /** Returns true if a node is revoked or locked out, and so gets no checkpoint and no lease. */
+  isShutOut(node: NodeId): boolean {
+    const { membership } = this.#deps
+    return isRevoked(membership, node) || membership.isLockedOut?.(node) === true
   }
 
   /**

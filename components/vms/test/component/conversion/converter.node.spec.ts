@@ -160,7 +160,7 @@ class Site {
         isReadByAll: () => this.isReadByAll,
       },
       images: { findSystem: () => ({ ref: { name: 'compose', digest: 'e'.repeat(64) } }) },
-      nodes: { findHosts: hosts },
+      nodes: { findHosts: hosts, isShutOut: () => false },
       ensureImage: unused,
       formats: { withNewDevices: (vm: VmDefinition) => vm },
     } as unknown as VmManager

@@ -28,7 +28,7 @@ let silent: NodeId[]
 
 const vms = {
   voterCount: 3,
-  nodes: { findHosts: () => candidates },
+  nodes: { findHosts: () => candidates, isShutOut: () => false },
   formats: {},
   definitions: {
     find: () => vm,

@@ -54,6 +54,7 @@ async function lostVm(record: VmRecord, more: Partial<VmDefinition> = {}) {
       change: (_: string, to: (now: VmDefinition) => VmDefinition | undefined) =>
         (state.vm = to(state.vm) ?? state.vm),
     },
+    nodes: { isShutOut: () => false },
     placement: { candidates: () => [] },
     volumes: { show: () => {} },
   } as unknown as VmManager

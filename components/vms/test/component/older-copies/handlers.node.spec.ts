@@ -72,7 +72,7 @@ async function lostVm(record = ALONE) {
       candidates: () => state.reached.map((node) => ({ node })),
       ...{ hosts: () => [], plan: ({ hosts }: VmDefinition) => hosts, withDrains: () => ({}) },
     },
-    nodes: { findGateways: () => [], findHosts: () => [] },
+    nodes: { findGateways: () => [], findHosts: () => [], isShutOut: () => false },
     formats: {},
     sweeper: { sweepSoon: () => {} },
     volumes: { show: () => {}, prepare: () => {}, follow: () => {} },
