@@ -23,6 +23,8 @@ export interface Call {
   readonly accepts?: readonly string[]
   /** Whether the valid call stays pending until its signal aborts. */
   readonly waits?: boolean
+  /** Whether its signal only removes a listener, so that an aborted one is no error. */
+  readonly listens?: boolean
   /** Whether the call may succeed after closing, without a warning. */
   readonly worksClosed?: boolean
   /** Continues the call with its result, such as by starting it. */
@@ -129,7 +131,7 @@ class Trial {
     const signal = AbortSignal.abort(reason)
     const valid = argsOf(call)
     const args = valid.map((arg) => withSignal(arg, signal))
-    if (args.every((arg, index) => arg === valid[index])) return
+    if (call.listens || args.every((arg, index) => arg === valid[index])) return
     const label = `${name} with an aborted signal`
     const outcome = await this.#call(name, call, { args, label })
     const hasReason = outcome.type === 'failed' && outcome.error === reason

@@ -15,6 +15,8 @@ import { Members } from './kit/members.ts'
 
 const BYTES = 16 * PAGE
 
+const closable = (one: Disposable): object => Object.assign(one, { close: one[Symbol.dispose] })
+
 it('the exports', async () => {
   await using members = new Members()
   const { cluster } = await members.start('a')
@@ -129,6 +131,45 @@ it('a standby', async () => {
       promote: [{ staysMapped: true, staysAttached: true }],
     },
     stored: () => Buffer.from(side.region.buffer).toString('latin1'),
+  })
+})
+
+it('a pacer', async () => {
+  const inputs: readonly ram.PacerInput[] = [
+    { type: 'backlog', bytes: 1 },
+    { type: 'checkpoint', startedAt: 1, pauseMs: 1 },
+    { type: 'round-trip', ms: 1 },
+  ]
+  for (const input of inputs) {
+    const pacer = ram.createPacer()
+    await checkMisuse({
+      target: pacer,
+      calls: { step: [input, 1], checkpointAt: [true] },
+      stored: () => [pacer.pacing, pacer.checkpointAt(true)],
+    })
+  }
+})
+
+it('a packer and an unpacker', async () => {
+  using region = ram.createRegion({ bytes: BYTES })
+  const sent: Uint8Array[] = []
+  const channel = { send: async (bytes: Uint8Array) => void sent.push(Uint8Array.from(bytes)) }
+  using packer = ram.createPacker({ channel, region })
+  using unpacker = ram.createUnpacker({ region, readDisk: async () => {}, diskBytes: PAGE })
+  const message = new Uint8Array(2 * PAGE).fill(255)
+  packer.isCompressing = true
+  await checkMisuse({
+    target: closable(packer),
+    calls: {
+      send: [message, { blockOffsets: [PAGE], onReleased() {}, mayWait: true }],
+      setBlocks: { args: [[{ first: 0, digests: ram.digestBlocks(message) }]], worksClosed: true },
+    },
+    stored: () => sent.length,
+  })
+  const packed = sent.find(({ length }) => length < message.length)!
+  await checkMisuse({
+    target: closable(unpacker),
+    calls: { unpack: { args: () => [packed.slice()], worksClosed: true } },
   })
 })
 

@@ -11,7 +11,7 @@ import {
   checkMisuse,
   filesIn,
 } from '@mycelium/test-support/misuse'
-import { test } from 'vitest'
+import { expect, test } from 'vitest'
 import * as library from '../src/index.ts'
 import { createNodeKit, type Node } from './node-kit.ts'
 import { crypto, networkOf, signingNode } from './signers.ts'
@@ -25,12 +25,28 @@ const PLACE = { network, key: 'config/key' }
 const READING = { ...ABORTABLE, consistency: 'linearizable', revision: 1n, limit: 1 }
 const PUT = { type: 'put', key: 'key', value: BYTES }
 const TRANSACTION = { compare: [{ key: 'other', modRevision: 0n }], success: [PUT] }
+const ADDRESS = '/ip4/192.0.2.1/tcp/1'
+const ENDPOINT = 'tcp://192.0.2.1:1'
+const CONTENT = {
+  epoch: 0,
+  addresses: [],
+  nodeType: 'hypha',
+  cores: 1,
+  memoryBytes: 1,
+  services: [],
+} as const
 /** Releases took a number for a bigint, and it gives the right result. */
 const NUMBERS = ['1.revision', '1.from', '0.compare.0.modRevision', '2.leaseId']
 
 /** A call whose last argument is data or dependencies, which may have further fields. */
 function open(args: readonly unknown[], ...accepts: string[]): Call {
   return { args, accepts: [`${args.length - 1}.unknownOption`, ...accepts] }
+}
+
+/** Marks calls that releases took after closing. */
+function workingClosed(calls: Readonly<Record<string, Call>>): Calls {
+  const entries = Object.entries(calls)
+  return Object.fromEntries(entries.map(([name, call]) => [name, { ...call, worksClosed: true }]))
 }
 
 async function started(): Promise<{ readonly node: Node; readonly folder: string }> {
@@ -63,15 +79,7 @@ function simpleCalls(leaseId: bigint): Calls {
 function discoveryCalls({ state }: Node): Calls {
   const place = createMemoryPlace()
   const [transport] = createMemoryTransports({}, [self]).transports
-  const content = {
-    epoch: 0,
-    addresses: [],
-    nodeType: 'hypha',
-    cores: 1,
-    memoryBytes: 1,
-    services: [],
-  } as const
-  const own = library.signEntry(signer, network, 1, content)
+  const own = library.signEntry(signer, network, 1, CONTENT)
   const gossip = { own, entries: [], stateOf: () => undefined, merge: () => false }
   const files = new library.SeedFiles({ place, signer }, { network })
   const seeded = { network, isRevoked: () => false }
@@ -97,7 +105,7 @@ function discoveryCalls({ state }: Node): Calls {
       ],
       end: (one: Disposable) => one[Symbol.dispose](),
     },
-    signEntry: open([signer, network, 1, content], '3'),
+    signEntry: open([signer, network, 1, CONTENT], '3'),
     readEntry: { args: [crypto, network, own.bytes], accepts: ['0'] },
     Registry: [
       { state, crypto, signer, logger },
@@ -301,10 +309,85 @@ test('a service of discovery', async () => {
   await checkMisuse({
     target: { ...discovery.service('cache'), stop: () => discovery.stop() },
     calls: {
-      register: [{ name: 'one', endpoints: ['tcp://192.0.2.1:1'] }],
+      register: [{ name: 'one', endpoints: [ENDPOINT] }],
       deregister: { args: ['one'], worksClosed: true },
       find: [ABORTABLE],
       watch: { args: [ABORTABLE], worksClosed: true },
+    },
+  })
+})
+
+test('a gossip', async () => {
+  const [transport] = createMemoryTransports({}, [self]).transports
+  using gossip = new library.Gossip({ transport: transport!, signer }, { network })
+  const other = signingNode(2)
+  const instance = { service: 'cache', name: 'one', endpoints: [ENDPOINT], health: 'passing' }
+  await checkMisuse({
+    target: Object.assign(gossip, { stop: gossip[Symbol.dispose] }),
+    // Its peers would drop an entry that they cannot read.
+    stored: () => gossip.entries.map(({ bytes }) => library.readEntry(crypto, network, bytes)),
+    calls: workingClosed({
+      announce: { args: [{ ...CONTENT, addresses: [ADDRESS], services: [instance], isHub: true }] },
+      merge: { args: [library.signEntry(other.signer, network, 1, CONTENT).bytes, 'seed'] },
+      entryOf: { args: [other.id] },
+      stateOf: { args: [other.id] },
+      forget: { args: [other.id] },
+    }),
+  })
+})
+
+test('a registry', async () => {
+  const { node } = await started()
+  const { state } = node
+  await using registry = new library.Registry({ state, crypto, signer, logger }, { self, network })
+  const leased = { ...ABORTABLE, leaseId: (await state.grant(600_000)).leaseId }
+  const record = { endpoints: [ENDPOINT], version: '1', details: { formats: ['one'] } }
+  const probed = { ...record, service: 'cache', name: 'two', health: 'passing' }
+  const own = { addresses: [ADDRESS], nodeType: 'hypha', roles: ['role'], version: '1' }
+  await checkMisuse({
+    target: registry,
+    stored: async (isClosed) => isClosed || (await state.range({ prefix: '' })).items,
+    calls: workingClosed({
+      whole: { args: [] },
+      node: { args: [self] },
+      services: { args: ['cache'] },
+      watch: { args: [(): void => {}, ABORTABLE.signal], listens: true },
+      readServices: { args: ['cache', ABORTABLE] },
+      announce: { args: [{ ...own, cores: 1, memoryBytes: 1 }, ABORTABLE] },
+      register: { args: ['cache', 'one', record, leased], accepts: ['3.leaseId'] },
+      publish: { args: [probed, leased], accepts: ['1.leaseId'] },
+      deregister: { args: ['cache', 'one', ABORTABLE] },
+    }),
+  })
+  expect(registry.droppedCount).toBe(0)
+})
+
+const RANGE = { key: 'a', end: 'b' }
+const COMPARE = { range: RANGE, is: 'equal', of: 'version', to: 0n }
+const transactionOf = (step: object): object => ({
+  type: 'transact',
+  compare: [COMPARE],
+  success: [step],
+  failure: [],
+})
+
+test.for([
+  ['a get', transactionOf({ type: 'get', range: RANGE, revision: 0, limit: 1 })],
+  ['a put', transactionOf({ type: 'put', key: 'key', value: BYTES, lease: 0n })],
+  ['a delete', transactionOf({ type: 'delete', range: RANGE })],
+  ['a grant', { type: 'grant', lease: 1n, ttlSeconds: 600 }],
+  ['a compaction', { type: 'compact', revision: 1 }],
+] as const)('a key space, with %s', async ([, change]) => {
+  const { node } = await started()
+  const space = node.keySpace('space')
+  await checkMisuse({
+    target: { ...space, stop: () => node.stop() },
+    stored: () => [space.view.revision, space.view.leases.size],
+    calls: {
+      catchUp: [{ isStale: true }],
+      execute: [change, { isStale: false }],
+      timeOf: [1n, { isRenewal: true }],
+      listen: { ...open([{ changed() {}, forgets() {} }]), worksClosed: true },
     },
   })
 })

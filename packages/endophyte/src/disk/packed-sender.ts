@@ -53,10 +53,11 @@ export class PackedSender {
   }
 
   /** Sends a message of the memory's primary. */
-  readonly sendMemory: BulkChannel['send'] = async (message, options) => {
+  readonly sendMemory: BulkChannel['send'] = async (message, options = {}) => {
+    const { priority: _, ...taken } = options
     const bytes = message instanceof Uint8Array ? message : Buffer.concat([...message])
     const [{ length }, before] = [bytes, this.packer.sentBytes]
-    await this.packer.send(bytes, options)
+    await this.packer.send(bytes, taken)
     this.#savedBytes += Math.max(0, length - (this.packer.sentBytes - before))
   }
 

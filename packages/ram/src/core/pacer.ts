@@ -3,7 +3,7 @@
  * when the next checkpoint is due. It does no I/O.
  */
 import type { MonotonicMs } from '@mycelium/interface'
-import { checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
+import { checkFields, checkReleasedOptions, checkType } from '@mycelium/interface/arguments'
 import { LATENCY_PROFILES, type LatencyClass, LatencySwitch } from './latency-profile.ts'
 import { Overflow, type OverflowConfig, type OverflowState } from './overflow.ts'
 import { checkThrottle, intensityAt, type ThrottleConfig } from './throttle.ts'
@@ -144,11 +144,15 @@ class CheckpointPacer implements Pacer {
   }
 
   step(input: PacerInput, now: MonotonicMs): Pacing {
+    checkType('input', input, 'object')
+    checkType('now', now, 'number')
     switch (input.type) {
       case 'backlog':
+        checkType('bytes', input.bytes, 'number')
         this.#backlogBytes = input.bytes
         break
       case 'checkpoint': {
+        checkFields('input', input, { startedAt: 'number', pauseMs: 'number' })
         const { startedAt, pauseMs } = input
         this.#pausesMs = [...this.#pausesMs, pauseMs].slice(-PAUSES)
         this.#startedAt = startedAt
@@ -156,14 +160,18 @@ class CheckpointPacer implements Pacer {
         break
       }
       case 'round-trip':
+        checkType('ms', input.ms, 'number')
         this.#latency.step(input.ms, now)
         break
+      default:
+        throw new TypeError('type must be backlog, checkpoint or round-trip')
     }
     this.#pacing = this.#decide()
     return this.#pacing
   }
 
   checkpointAt(isOutputHeld: boolean): MonotonicMs {
+    checkReleasedOptions('checkpointAt', { isOutputHeld }, { isOutputHeld: 'boolean?' })
     // Only checkpoints free the buffer, and they cost a paused writer nothing.
     if (this.#pacing.state === 'paused') return this.#endedAt
     const regularAt = this.#startedAt + this.#pacing.intervalMs

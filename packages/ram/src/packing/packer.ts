@@ -1,5 +1,5 @@
 import type { Defaulted, MonotonicMs } from '@mycelium/interface'
-import { checkFields, checkType } from '@mycelium/interface/arguments'
+import { checkFields, checkType, givenOptions } from '@mycelium/interface/arguments'
 import { freeBuffer } from '@mycelium/interface/bytes'
 import { Serial } from '@mycelium/interface/serial'
 import { withClock } from '@mycelium/interface/system'
@@ -26,6 +26,11 @@ const COMPRESSED_BYTES_MIN = 1_024
 const SAVING_MIN = 0.05
 const SKIPPED_MESSAGES_MAX = 16
 
+const SEND_OPTIONS = {
+  blockOffsets: 'array?',
+  onReleased: 'function?',
+  mayWait: 'boolean?',
+} as const
 const NOTHING = new Uint8Array()
 
 /** Returns a keyed digest for each whole 4,096 bytes. Digests are valid only in this process. */
@@ -70,6 +75,9 @@ class ChannelPacker implements Packer {
   }
 
   setBlocks(blocks: readonly KnownBlocks[]): void {
+    checkType('blocks', blocks, 'array')
+    for (const run of blocks)
+      checkFields('a run of blocks', run, { first: 'number', digests: 'bytes' })
     if (blocks.length === 0) return
     const set = this.#serial.run(() => {
       if (!this.#hasBase) return
@@ -87,7 +95,10 @@ class ChannelPacker implements Packer {
   }
 
   async send(message: Uint8Array, options: PackerSendOptions = {}): Promise<void> {
-    const { blockOffsets = [], onReleased, mayWait = false } = options
+    checkType('message', message, 'bytes')
+    const given = givenOptions('send', options, SEND_OPTIONS)
+    const { blockOffsets = [], onReleased, mayWait = false } = given
+    for (const offset of blockOffsets) checkType('each of blockOffsets', offset, 'number')
     await this.#serial.run(async () => {
       const packed = await this.#pack(message, blockOffsets).catch((error: unknown) => {
         onReleased?.()

@@ -1,4 +1,4 @@
-import { checkFields } from '@mycelium/interface/arguments'
+import { checkFields, checkType } from '@mycelium/interface/arguments'
 import { loadAddon, type NativeUnpacker } from '../addon.ts'
 import { decompress } from '../compression.ts'
 import { FrameError, ImageError } from '../errors.ts'
@@ -32,6 +32,7 @@ class ChannelUnpacker implements Unpacker {
   }
 
   async unpack(message: Uint8Array): Promise<Uint8Array | undefined> {
+    checkType('message', message, 'bytes')
     const original = await this.#restore(message)
     // The disk changes with the checkpoint that this message ends.
     if (original && typeOf(original) === 'footer') this.#blocks.clear()

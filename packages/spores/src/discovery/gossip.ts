@@ -1,10 +1,16 @@
 /** Runs the gossip protocol over a message transport. */
 import { createCrypto, type Crypto, type NetworkId, type Signer } from '@mycelium/identity'
 import type { Clock, Logger, MessageTransport, NodeId, Random } from '@mycelium/interface'
-import { checkFactory } from '@mycelium/interface/arguments'
+import {
+  checkFactory,
+  checkFields,
+  checkType,
+  givenOptions,
+  type Shape,
+} from '@mycelium/interface/arguments'
 import { TypedTarget } from '@mycelium/interface/events'
 import { Alarm, withClockAndRandom } from '@mycelium/interface/system'
-import type { Entry, EntryContent } from '../core/discovery/entry.ts'
+import type { Entry, EntryContent, InstanceEntry } from '../core/discovery/entry.ts'
 import { GossipCore } from '../core/discovery/gossip-core.ts'
 import {
   type DropReason,
@@ -33,6 +39,22 @@ const EMPTY: EntryContent = {
   cores: 0,
   memoryBytes: 0,
   services: [],
+}
+
+const CONTENT: Shape<EntryContent> = {
+  epoch: 'number?',
+  addresses: 'strings?',
+  nodeType: 'string?',
+  cores: 'number?',
+  memoryBytes: 'number?',
+  services: 'array?',
+  isHub: 'boolean?',
+}
+const INSTANCE: Shape<InstanceEntry> = {
+  service: 'string',
+  name: 'string',
+  endpoints: 'strings',
+  health: 'string',
 }
 
 /** The part of a fabric of `@mycelium/fabric` that the gossip steers. */
@@ -153,11 +175,13 @@ export class Gossip extends TypedTarget<GossipEvents> implements Disposable {
   }
 
   entryOf(node: NodeId): Entry | undefined {
+    checkType('node', node, 'string')
     return this.#core.entryOf(node)
   }
 
   /** Returns the state of a node, or `undefined` if it has no entry. */
   stateOf(node: NodeId): NodeState | undefined {
+    checkType('node', node, 'string')
     return this.#core.stateOf(node)
   }
 
@@ -182,11 +206,14 @@ export class Gossip extends TypedTarget<GossipEvents> implements Disposable {
    * @returns true if the entry was new
    */
   merge(bytes: Uint8Array, source: string): boolean {
+    checkType('bytes', bytes, 'bytes')
+    checkType('source', source, 'string')
     return this.#step({ type: 'merge', bytes, source }).some(({ type }) => type === 'changed')
   }
 
   /** Removes a node's entry. `isMember` must refuse the node, or peers will bring it back. */
   forget(node: NodeId): void {
+    checkType('node', node, 'string')
     this.#step({ type: 'forget', node })
   }
 
@@ -196,7 +223,11 @@ export class Gossip extends TypedTarget<GossipEvents> implements Disposable {
   }
 
   /** Applies a change. Returns the same object if nothing differs. */
-  #changed(before: EntryContent, change: Partial<EntryContent>): EntryContent {
+  #changed(before: EntryContent, given: Partial<EntryContent>): EntryContent {
+    // Peers drop an entry with a wrong type in it, and this node would vanish from their lists.
+    checkFields('content', given, CONTENT)
+    const change = givenOptions('announce', given, CONTENT)
+    for (const one of change.services ?? []) checkFields('a service', one, INSTANCE)
     const suffix = `/p2p/${this.#deps.transport.self}`
     const addresses = (change.addresses ?? before.addresses)
       .slice(0, ADDRESSES_MAX)

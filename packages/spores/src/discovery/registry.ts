@@ -20,7 +20,14 @@ import type {
   NodeId,
   UnixMs,
 } from '@mycelium/interface'
-import { checkFactory } from '@mycelium/interface/arguments'
+import {
+  ABORT_OPTIONS,
+  checkFactory,
+  checkFields,
+  checkType,
+  givenOptions,
+  type Shape,
+} from '@mycelium/interface/arguments'
 import { Mirror, readPrefix } from '@mycelium/interface/mirror'
 import { withClock } from '@mycelium/interface/system'
 import { NODES_PREFIX, RECORD_BYTES_MAX, RECORD_LIST_MAX, SERVICES_PREFIX } from '../constants.ts'
@@ -90,6 +97,22 @@ type Drop = (key: string, error: unknown) => void
 
 const SERVICE_NAME = /^[a-z0-9][a-z0-9.-]{0,62}$/
 
+const NODE: Shape<NodeRecord> = {
+  addresses: 'strings',
+  nodeType: 'string',
+  roles: 'strings',
+  version: 'string',
+  cores: 'number',
+  memoryBytes: 'number',
+}
+const SERVICE = {
+  endpoints: 'strings',
+  version: 'string',
+  details: 'object?',
+  health: 'string?',
+} as const
+const PUT_OPTIONS = { ...ABORT_OPTIONS, leaseId: 'bigint|number?' } as const
+
 /** The records of all nodes and services, kept up to date from {@link KeyValueState}. */
 export class Registry implements AsyncDisposable {
   readonly #deps: RegistryDeps
@@ -134,17 +157,21 @@ export class Registry implements AsyncDisposable {
   }
 
   node(node: NodeId): KnownNode | undefined {
+    checkType('node', node, 'string')
     return this.#nodes.get(node)
   }
 
   /** Returns the instances of one service, or of all services. */
   services(service?: string): readonly KnownService[] {
+    checkType('service', service, 'string?')
     const records = service === undefined ? this.#services : this.#byService.get(service)
     return [...(records?.values() ?? [])]
   }
 
   /** Calls `changed` after each change of a node or an instance, until `signal` aborts. */
   watch(changed: () => void, signal: AbortSignal): void {
+    checkType('changed', changed, 'function')
+    checkType('signal', signal, 'signal')
     if (signal.aborted) return
     this.#listeners.add(changed)
     signal.addEventListener('abort', () => this.#listeners.delete(changed))
@@ -165,6 +192,7 @@ export class Registry implements AsyncDisposable {
    * never stale. Rejects as {@link KeyValueState.range} does.
    */
   async readServices(service: string, options?: AbortOptions): Promise<readonly KnownService[]> {
+    checkType('service', service, 'string')
     const items = await readPrefix(this.#deps.state, `${SERVICES_PREFIX}${service}/`, options)
     // The mirror counts the invalid records, once each.
     return items.flatMap((item) => this.#readInstance(item, () => {}) ?? [])
@@ -172,6 +200,7 @@ export class Registry implements AsyncDisposable {
 
   /** Publishes this node's record. Rejects as {@link KeyValueState.transact} does. */
   async announce(record: NodeRecord, options?: AbortOptions): Promise<void> {
+    checkFields('record', record, NODE)
     const { addresses, nodeType, roles, version, cores, memoryBytes } = record
     const content = { addresses, nodeType, roles, version, cores, memoryBytes }
     await this.#put(NODES_PREFIX + this.#init.self, content, options)
@@ -186,17 +215,22 @@ export class Registry implements AsyncDisposable {
   async register(
     service: string,
     name: string,
-    { endpoints, version, details }: ServiceRecord,
+    record: ServiceRecord,
     options: AbortOptions & { readonly leaseId?: bigint } = {},
   ): Promise<void> {
+    checkType('record', record, 'object')
+    const { endpoints, version, details } = record
     await this.publish({ service, name, endpoints, version, ...(details && { details }) }, options)
   }
 
   /** Like {@link register}, but the record may also have the result of a health probe. */
   async publish(
-    { service, name, endpoints, version, details, health }: Omit<KnownService, 'node' | 'at'>,
+    record: Omit<KnownService, 'node' | 'at'>,
     options: AbortOptions & { readonly leaseId?: bigint } = {},
   ): Promise<void> {
+    checkFields('record', record, SERVICE)
+    const { service, name, endpoints, version, details, health } = record
+    for (const list of Object.values(details ?? {})) checkType('each of details', list, 'strings')
     const content = { endpoints, version, ...(details && { details }), ...(health && { health }) }
     await this.#put(serviceKey(service, this.#init.self, name), content, options)
   }
@@ -210,8 +244,9 @@ export class Registry implements AsyncDisposable {
   async #put(
     key: string,
     content: CborValue,
-    { leaseId, signal }: AbortOptions & { readonly leaseId?: bigint } = {},
+    options: AbortOptions & { readonly leaseId?: bigint } = {},
   ): Promise<void> {
+    const { leaseId, signal } = givenOptions('a write of a record', options, PUT_OPTIONS)
     const { signer, clock, state } = this.#deps
     // A clock that was set back must not make a record older than the one before.
     this.#lastAt = Math.max(this.#lastAt + 1, Math.floor(clock.unixMs()))
@@ -224,8 +259,13 @@ export class Registry implements AsyncDisposable {
     await state.transact({ compare: [], success: [put] }, signal ? { signal } : {})
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  /** Stops following the records. The calls that go to the shared state keep working. */
+  async stop(): Promise<void> {
     await Promise.all(this.#mirrors.map((mirror) => mirror.stop()))
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop()
   }
 
   #nodeChanged(key: string, current: KeyValue | undefined): void {

@@ -1,19 +1,15 @@
 /** The key space API of a replica. Changes go through the leader, and reads use the local state. */
 import { type Clock, KeyValueUnavailableError, type NodeId, type Random } from '@mycelium/interface'
+import { checkType, givenOptions } from '@mycelium/interface/arguments'
 import { settleWithin } from '@mycelium/interface/system'
 import type { GroupClient } from '../client/primary-client.ts'
 import { CALL_TIMEOUT_MS, SEARCH_EVERY_MS } from '../constants.ts'
 import type { PrimaryAnswer, PrimaryRequest } from '../core/protocol/model.ts'
-import type {
-  SpaceChange,
-  SpaceOutcome,
-  SpacesObserver,
-  SpaceTransaction,
-  SpaceView,
-} from '../core/spaces/model.ts'
+import type { SpaceChange, SpaceOutcome, SpacesObserver, SpaceView } from '../core/spaces/model.ts'
 import { Space } from '../core/spaces/space.ts'
 import { isWriting, transact } from '../core/spaces/transact.ts'
 import type { Replica } from '../replica/replica.ts'
+import { checkSpaceChange } from './check-space-change.ts'
 import { SpaceChanges } from './space-changes.ts'
 
 export interface SpaceReadOptions {
@@ -23,6 +19,8 @@ export interface SpaceReadOptions {
    */
   readonly isStale?: boolean
 }
+
+const READ_OPTIONS = { isStale: 'boolean?' } as const
 
 /** Callbacks that run while the state is applied. They must not throw, and may only read `view`. */
 export interface SpaceListener {
@@ -91,10 +89,6 @@ export class KeySpaces implements SpacesObserver {
     const { replica, client } = this.#deps
     const own = (): Space => replica()?.state.spaces?.get(name) ?? this.#empty
     const listeners = this.#listeners.getOrInsertComputed(name, () => new Set())
-    const read = async (change: SpaceTransaction, options?: SpaceReadOptions) => {
-      await this.#catchUp(options)
-      return transact(own(), change, { roomBytes: 0, isRead: true })
-    }
     return {
       get view() {
         return own()
@@ -102,12 +96,19 @@ export class KeySpaces implements SpacesObserver {
       get leadership() {
         return { leader: replica()?.server.leader, term: replica()?.raft.state.term ?? 0 }
       },
-      catchUp: (options) => this.#catchUp(options),
-      execute: (change, options) =>
-        change.type === 'transact' && !isWriting(change)
-          ? read(change, options)
-          : this.#change(name, change),
-      timeOf: async (lease, { isRenewal }) => {
+      catchUp: async (options) => {
+        await this.#catchUp(givenOptions('catchUp', options, READ_OPTIONS))
+      },
+      execute: async (change, options) => {
+        checkSpaceChange(change)
+        const given = givenOptions('execute', options, READ_OPTIONS)
+        if (change.type !== 'transact' || isWriting(change)) return await this.#change(name, change)
+        await this.#catchUp(given)
+        return transact(own(), change, { roomBytes: 0, isRead: true })
+      },
+      timeOf: async (lease, options) => {
+        checkType('lease', lease, 'bigint')
+        const { isRenewal } = givenOptions('timeOf', options, { isRenewal: 'boolean' })
         if (!this.#isOpen) await this.#catchUp()
         if (!this.#isOpen) return undefined
         const answer = await client.ask({ type: 'space-lease', space: name, lease, isRenewal })
@@ -115,6 +116,8 @@ export class KeySpaces implements SpacesObserver {
         throw new KeyValueUnavailableError(`unexpected response: ${answer.type}`)
       },
       listen: (listener) => {
+        // A listener that throws would do so while the log is applied.
+        checkType('listener', listener, ['changed', 'forgets'])
         listeners.add(listener)
         return () => void listeners.delete(listener)
       },
