@@ -9,6 +9,9 @@ import { messageOf } from '@mycelium/interface/errors'
 import type { Command } from 'commander'
 import { expect, it } from 'vitest'
 import { createProgram, parse } from '../src/cli/program.ts'
+import { COMPONENTS } from '../src/components.ts'
+import { Composition } from '../src/composition.ts'
+import { importComponent } from '../src/config/foreign-components.ts'
 import { isNamed } from '../src/core/option-order.ts'
 import {
   codeOfPage,
@@ -26,21 +29,39 @@ const FILES = [
   '{packages,components}/*/!(CHANGELOG).md',
 ]
 
-/** What follows `mycelium` but cannot be parsed, by its first words. */
-const EXCEPTIONS = [
+/** What follows `mycelium` in one file, but is no command: its first words, by file. */
+const NO_COMMANDS: Readonly<Record<string, readonly string[]>> = {
   // These are titles, subjects of certificates, and contexts of keys and signatures.
-  ...['admin interface', 'command', 'etcd authority', 'etcd server', 'network authority'],
-  ...['network root', 'code {purpose}', 'link resume', 'sealed', 'seed file', 'signed archive'],
-  // Here the command itself is a variable.
-  ...['ARGS', '{args}', '{remove}', 'propose {what}'],
-  ...['{line}', '{typed}', '{word}', '{words}'],
-  // These are the example components of `@mycelium/component`.
-  ...['greeter', 'safe'],
-]
+  'components/access/src/component/network-ca.ts': ['network authority', 'network root'],
+  'docs/explanation/architecture.md': ['command'],
+  'packages/component/src/admin/openapi.ts': ['admin interface'],
+  'packages/component/src/signed/keys.ts': ['signed archive'],
+  'packages/etcd/src/authority.ts': ['etcd authority', 'etcd server'],
+  'packages/identity/src/code-exchange.ts': ['code {purpose}'],
+  'packages/identity/src/sealed.ts': ['sealed'],
+  'packages/rhizomorph/src/link-proof.ts': ['link resume'],
+  'packages/spores/src/discovery/signed-json.ts': ['seed file'],
+  // These repeat a command that has been run, or stand for any.
+  'CONTRIBUTING.md': ['ARGS'],
+  'components/drills/src/drill/week/drill.ts': ['{word}'],
+  'components/drills/src/drill/week/owner.ts': ['{line}', '{typed}'],
+  'components/drills/src/drill/week/step.ts': ['{words}'],
+  'packages/kubernetes/src/component/service-sandbox.ts': ['{args}'],
+  // Its component exists only as a code block of that page.
+  'packages/component/README.md': ['greeter'],
+  // These print the examples of the help, which cli.spec.ts parses.
+  'packages/node/src/cli/help-lists.ts': ['{args}'],
+  'packages/node/src/cli/help.ts': ['{args}'],
+}
 
 const root = join(import.meta.dirname, '../../..')
 const silent = { write: (): void => {} }
-const program = createProgram({ stdout: silent, stderr: silent }, () => () => Promise.resolve())
+const example = await importComponent(join(root, 'packages/component/examples/safe.ts'), root)
+const program = createProgram(
+  { stdout: silent, stderr: silent },
+  () => () => Promise.resolve(),
+  new Composition([...COMPONENTS, example]),
+)
 acceptPlaceholders(program)
 
 /** Makes each check of a value, such as that of a number or a choice, pass for a placeholder. */
@@ -75,7 +96,9 @@ const faultOf = (words: readonly string[]): Promise<string | undefined> =>
 
 it('the parser accepts every command in the sources and in the manual', async () => {
   const faults = new Set<string>()
-  const unused = new Set(EXCEPTIONS)
+  const unused = new Set(
+    Object.entries(NO_COMMANDS).flatMap(([file, all]) => all.map((one) => `${file}: ${one}`)),
+  )
   for (const pattern of FILES) {
     let count = 0
     for (const file of globSync(pattern, { cwd: root })) {
@@ -84,9 +107,9 @@ it('the parser accepts every command in the sources and in the manual', async ()
         count++
         const [line, fault] = [words.join(' '), await faultOf(words)]
         if (fault === undefined) continue
-        const exception = EXCEPTIONS.find((one) => `${line} `.startsWith(`${one} `))
+        const exception = NO_COMMANDS[file]?.find((one) => `${line} `.startsWith(`${one} `))
         if (exception === undefined) faults.add(`${file}: mycelium ${line}: ${fault}`)
-        else unused.delete(exception)
+        else unused.delete(`${file}: ${exception}`)
       }
     }
     expect(count, pattern).toBeGreaterThan(0)

@@ -20,10 +20,10 @@ export function missingApproval(
     )
   }
   const { kind, name, id } = subject
-  const what = kind === 'release' ? 'upgrade' : `component ${name}`
   return advise(
     `the policy upgrades is quorum, and no decision approves this ${kind}`,
-    `on a quorum of full nodes, run mycelium propose ${what} ${id}`,
+    'on a quorum of full nodes, run mycelium propose ' +
+      (kind === 'release' ? `upgrade ${id}` : `component ${name} ${id}`),
   )
 }
 

@@ -81,8 +81,10 @@ export function statusOf(deps: ReconcilerDeps, reconciler: Reconciler): LogStatu
 export function warningsOf(reconciler: Reconciler): Finding[] {
   const { absent, voters, consensus } = reconciler
   if (absent.length === 0 || voters.length !== consensus.status.quorum) return []
-  const remove = reconciler.decidedState.mandate ? 'propose exclude' : 'revoke'
-  return [FINDINGS.decisions({ nodes: absent.join(', '), remove })]
+  const command = reconciler.decidedState.mandate
+    ? 'mycelium propose exclude NODE'
+    : 'mycelium revoke NODE'
+  return [FINDINGS.decisions({ nodes: absent.join(', '), command })]
 }
 
 export const decidedOf = ({ progress }: Reconciler): ProposalStatus[] =>

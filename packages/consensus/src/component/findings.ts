@@ -5,6 +5,6 @@ export const FINDINGS = defineFindings({
     scope: 'network',
     severity: 'warning',
     message: 'decisions stop if one more full node fails: no answer from {nodes}',
-    fix: 'start each; for one that is gone for good, mycelium {remove} NODE',
+    fix: 'start each; for one that is gone for good, {command}',
   },
 })
