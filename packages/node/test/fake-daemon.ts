@@ -14,13 +14,16 @@ type Schema = z.core.JSONSchema.JSONSchema
 /** Further requests of one command line fail, which ends a command that polls. */
 const REQUESTS_MAX = 4
 
+/** A process needs three nodes. */
+const LIST_LENGTH = 3
+
 export interface Script {
   /** The content of every string in the answers. */
   readonly text: string
   /** If true, every command fails. */
   readonly fails?: boolean
-  /** The names of optional fields that no answer has. */
-  readonly omitted?: readonly string[]
+  /** The values of the fields with these names, in every answer. `undefined` omits a field. */
+  readonly fields?: Readonly<Record<string, unknown>>
 }
 
 export class FakeDaemon implements Disposable {
@@ -53,14 +56,14 @@ export class FakeDaemon implements Disposable {
   }
 
   #answer({ url = '' }: IncomingMessage, input: unknown): [status: number, body: object] {
-    const { text, fails = false, omitted = [] } = this.#script
+    const { text, fails = false, fields = {} } = this.#script
     const name = url.replace('/v1/commands/', '')
     if (!BUILT_IN.commands.has(name)) return [404, {}]
     if (this.requests.push([name, input]) > REQUESTS_MAX || fails)
       return [500, { error: { code: text, message: text, causes: [text] } }]
     const schema = z.toJSONSchema(outputOf(name), { unrepresentable: 'any' })
     const sample = JSON.stringify(sampleOf(schema, text, true), (key, value: unknown) =>
-      omitted.includes(key) ? undefined : value,
+      Object.hasOwn(fields, key) ? fields[key] : value,
     )
     return [200, JSON.parse(sample) as object]
   }
@@ -74,6 +77,8 @@ export class FakeDaemon implements Disposable {
     await frames.send({ type: 'progress', line: text, progress: text })
     if (request.url?.endsWith('project.logs') === true)
       await frames.send({ type: 'log', service: text, stream: 'stdout', line: text })
+    if (request.url?.endsWith('task.map') === true)
+      await frames.send({ index: 0, error: { code: text, message: text } })
     await frames.write('result', body)
   }
 }
@@ -90,7 +95,7 @@ function outputOf(name: string): z.ZodType {
  * Returns a value with the shape of a schema. It ignores the patterns of strings, as a client does.
  *
  * @param isFirst - whether to take the first of several choices and all optional fields, or the
- * last and none. A list has one item of each sort.
+ * last and none. A list has items of both sorts.
  */
 function sampleOf(schema: Schema, text: string, isFirst: boolean): unknown {
   const at = isFirst ? 0 : -1
@@ -102,7 +107,7 @@ function sampleOf(schema: Schema, text: string, isFirst: boolean): unknown {
   if (schema.type === 'integer' || schema.type === 'number') return 1
   if (schema.type === 'null') return null
   if (schema.type === 'array') {
-    const items = (schema.prefixItems ?? [schema.items, schema.items]) as Schema[]
+    const items = (schema.prefixItems ?? Array(LIST_LENGTH).fill(schema.items)) as Schema[]
     return items.map((item, index) => sampleOf(item, text, isFirst && index === 0))
   }
   if (schema.type !== 'object') return text

@@ -1,4 +1,5 @@
 /** The command lines with which hostile-output.node.spec.ts runs the declared commands. */
+import { dirname } from 'node:path'
 import type { Command } from 'commander'
 import { createProgram } from '../src/cli/program.ts'
 import type { Place } from './commands-kit.ts'
@@ -13,23 +14,29 @@ export const NOT_RUN: Readonly<Record<string, readonly string[]>> = {
     ...['init', 'join', 'identity restore', 'kv compare', 'kv restore', 'recover'],
   ],
   'it starts nodes or programs': ['demo', 'doctor', 'drill', 'internal', 'up'],
-  'it inspects or changes this machine': [
-    ...['install', 'kubernetes disable', 'kubernetes enable', 'support-bundle'],
-    ...['edge disable', 'edge enable', 'volume mount', 'volume unmount'],
+  'it changes this machine': [
+    ...['install', 'edge disable', 'edge enable', 'volume mount', 'volume unmount'],
   ],
-  'it connects to other servers, or listens': [
-    ...['image pull', 'login', 'logout', 'run', 'vm screen'],
-  ],
-  'it waits for a state that the fake daemon never reaches': ['resume'],
+  'it asks a remote node': ['login', 'logout'],
+  'it writes the answers into a file': ['support-bundle'],
+}
+
+/** The commands that run only against a daemon that fails, by the reason why they get no result. */
+export const ONLY_FAILING: Readonly<Record<string, readonly string[]>> = {
+  'it needs a disk, a registry or a screen': ['backup files', 'image pull', 'vm screen'],
+  "it would change this machine's unit, and prints like enable": ['kubernetes disable'],
   'it relays raw bytes': ['cp', 'exec', 'process attach', 'process logs'],
-  'it needs a real project, image, disk, module or token': [
-    ...['backup files', 'deploy', 'image import', 'process run', 'rejoin', 'task map'],
-  ],
 }
 
 const NODE = '12D3KooWCw3DKrJ24qA1mK5CzNvu9eRiGyddxiS338uTArUcM9Fs'
-/** The contents of the files that a command line names as `@NAME`. Other such files are new. */
-const FILES: Readonly<Record<string, string>> = {
+/** The contents of the files that a command line names as `@NAME`. `@new` does not exist. */
+const FILES: Readonly<Record<string, string | Uint8Array>> = {
+  compose: 'name: x\nservices: { web: { image: registry.invalid/x } }',
+  // An empty `_start` that imports its memory as a prepared module does, so it needs no wasm-opt.
+  module: Buffer.from(
+    '\0asm\x01\0\0\0\x01\x04\x01\x60\0\0\x02\x1e\x01\x12mycelium_process_1\x06memory\x02\0\x01' +
+      '\x03\x02\x01\0\x07\x0a\x01\x06_start\0\0\x0a\x04\x01\x02\0\x0b',
+  ),
   text: 'correct horse battery staple',
   ceph: 'A'.repeat(40),
   env: 'NAME=value',
@@ -49,14 +56,19 @@ const WORDS: Readonly<Record<string, string>> = {
   'config set': 'x x --no-wait',
   'config show': '--effective',
   'config unset': 'x --no-wait',
+  cp: 'x/x:/x @new',
   'data ls': 'x/x:/',
   'data rm': 'x/x:/x',
+  deploy: '@compose',
   'domain set': 'x --dns x --env-file @env',
   drain: 'x --plan',
   'etcd admit': 'x @new',
+  exec: 'x x x',
   'identity backup': '@new --passphrase-file @text',
+  'image import': 'x @text --format container',
+  'image pull': 'registry.invalid/x',
   'kv backup': '@new',
-  'kv get': 'x --prefix --limit 2',
+  'kv get': 'x --prefix --limit 3',
   'kv put': 'x x',
   'kv txn': '--file @txn',
   'members add': NODE,
@@ -66,12 +78,17 @@ const WORDS: Readonly<Record<string, string>> = {
   'node set': 'x --name x --label x',
   'node type': 'x full',
   'process change': 'x --cpu-seconds 1',
+  'process run': '@module --name x',
   'propose rotate': 'network-key',
   reboot: 'x --plan',
+  rejoin: '--token-file @text',
+  resume: 'x',
   revoke: NODE,
+  run: 'registry.invalid/x',
   'service find': 'x',
   'snapshot take': 'x',
   'ssh add': 'x @key',
+  'task map': '@module --inputs @folder --results @new',
   'task run': '@text',
   update: 'x',
   'upgrade apply': '@text --no-wait',
@@ -80,6 +97,7 @@ const WORDS: Readonly<Record<string, string>> = {
   'upgrade undo': '--no-wait',
   'vm change': 'x --cpus 2',
   'vm protect': 'x --standbys 1',
+  'vm screen': 'x --screenshot @new',
   'volume change': 'x --copies 1',
   'volume create': 'x --size 1G',
   'volume resize': 'x --size 1G',
@@ -110,11 +128,13 @@ export function commandLineOf(name: string, place: Place): string[] {
   ]
   const words = given.map((word) => {
     if (!word.startsWith('@')) return word
+    if (word === '@folder') return dirname(place.put('folder/file', 'content'))
     const content = FILES[word.slice(1)]
     return content === undefined ? place.path(crypto.randomUUID()) : place.put(word, content)
   })
   const yes = options.filter(({ long }) => long === '--yes').map(() => '--yes')
-  return [...name.split(' '), ...words, ...yes, '--data-dir', place.folder]
+  // Some commands pass all words after their arguments on to a program.
+  return [...name.split(' '), ...yes, '--data-dir', place.folder, ...words]
 }
 
 function leavesOf(group: Command, prefix = ''): [string, Command][] {
