@@ -1,7 +1,7 @@
 /** Tests the links between real daemons, and the benchmarks, tasks and services that use them. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
+import { globSync, readFileSync } from 'node:fs'
 import { createServer, request, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
@@ -120,6 +120,10 @@ describe('links between nodes', { timeout: MS_MAX }, () => {
     for (const { bytesPerSecond, rttMs } of rows) {
       expect(Math.min(bytesPerSecond, rttMs ?? 0)).toBeGreaterThan(0)
     }
+    // The node offers the rates in this file to plans.
+    const [file = ''] = globSync(place.path('first/**/rates.json'))
+    const { bytesPerSecond = 0 } = rows.find(({ kind }) => kind === 'all') ?? {}
+    expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual([[peer, bytesPerSecond]])
     expect(await must('links', ...at('first'))).toBe(
       'no channel is open: links are made on demand\n',
     )

@@ -66,6 +66,8 @@ export class RoleNode {
   /** Reports, as a failure detector would, on the peer that this host watched last. */
   reportPeer: (isDown: boolean) => void = () => assert.fail(`${this.id} watches no peer`)
   watches = 0
+  /** The signal that ends the last watch. */
+  watchSignal: AbortSignal | undefined
   /** Awaited before each update of the record. */
   onUpdate: () => Promise<void> | undefined = () => undefined
   /** Awaited after each update of the record, before this host learns the result. */
@@ -110,7 +112,8 @@ export class RoleNode {
         leases,
         channels: delayChannels(channels, (_, to) => this.onSend(to)),
         clock,
-        watchPeer: (_, changed) => {
+        watchPeer: ({ signal }, changed) => {
+          this.watchSignal = signal
           this.watches++
           this.reportPeer = changed
         },

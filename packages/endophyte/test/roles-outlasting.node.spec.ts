@@ -1,4 +1,5 @@
 /** Hosts whose guest outlasts its lease: seizure, return, and life without the lease server. */
+import { getEventListeners } from 'node:events'
 import { describe, expect, it } from 'vitest'
 import { decodeVmRecord } from '../src/index.ts'
 import { makeRoleWorld, type RoleNode, type RoleWorld, VM } from './role-kit.ts'
@@ -79,10 +80,13 @@ it('an active host drops a standby whose machine is down, and takes it back', as
   const world = await worldWith(LONG)
   const { active } = await world.pair()
   const changes = active.told('in-sync').length
+  const signal = active.watchSignal!
   active.reportPeer(true)
   await active.until('the loss', () => count(active, /^the machine of b does not/) > 0)
   await active.until('protection', () => active.told('in-sync').length >= changes + 2)
   await active.protectedBy('b')
+  // A listener would keep the closed channel in memory for as long as the guest runs.
+  expect([signal.aborted, getEventListeners(signal, 'abort')]).toEqual([true, []])
   world.checkOutput()
 })
 

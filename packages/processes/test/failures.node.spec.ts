@@ -254,3 +254,20 @@ describe('a process', () => {
     expect(exit?.code).toBe(0)
   })
 })
+
+it('a connection stays writable after a loop has read it to its end', async () => {
+  const cluster = await startCluster([A, B, C])
+  const host = cluster.on(A)
+  // It ends its output at once, and exits with the first byte that it then reads.
+  const module = await program(`(drop (call $sock_accept #3 #0 #12))
+    (drop (call $sock_shutdown (i32.load #12) #2))
+    (i32.store #0 #32) (i32.store #4 #1)
+    (drop (call $fd_read (i32.load #12) #0 #1 #8))
+    (call $proc_exit (i32.load8_u #32))`)
+  await host.run({ name: 'late', module, listens: true })
+  const connection = host.connect('late').on('error', () => {}) // The program's exit ends it.
+  expect(await Array.fromAsync(connection)).toEqual([])
+  connection.end(Uint8Array.of(7))
+  const { exit } = await cluster.until('late', ({ state }) => state === 'exited')
+  expect(exit).toEqual({ code: 7 })
+})

@@ -98,6 +98,10 @@ it('revoking a drained machine ends its drain, and frees the turn', async () => 
   await time.until(async () =>
     expect(await one.call('machines.show')).toEqual({ drains: [], queue: [], rebootWaits: [] }),
   )
+  await time.pass(1_000)
+  const history = network.nodes.flatMap(({ events }) => events.map(({ message }) => message))
+  expect(history).toContain(`${two.id} is drained.`)
+  expect(history).not.toContain(`${two.id} is in service.`)
   await expect(two.call('machines.drain', { node: one.id })).rejects.toMatchObject({
     code: 'ERR_IDENTITY_NOT_AUTHORITY',
   })

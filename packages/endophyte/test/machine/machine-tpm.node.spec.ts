@@ -140,7 +140,11 @@ describe.skipIf(NOT_TRIED)(`the TPM of a machine${NOT_TRIED}`, { timeout: 120_00
     await start(machine, 'only')
     const pids = [machine.pid, findSwtpm()] as const
     expect(statSync(`/proc/${pids[1]}`).uid).toBe(process.getuid?.() || 65_534)
+    const exited = Promise.withResolvers<string>()
+    machine.addEventListener('exited', ({ detail }) => exited.resolve(detail.reason))
     process.kill(pids[victim === 'QEMU' ? 0 : 1], 'SIGKILL')
     await vi.waitUntil(() => !pids.some((pid) => existsSync(`/proc/${pid}`)), PATIENCE)
+    // At its start, swtpm prints a line that reads as if the TPM had been wiped.
+    if (victim === 'swtpm') expect(await exited.promise).toBe('swtpm has ended with SIGKILL.')
   })
 })

@@ -79,6 +79,13 @@ test('describes the node that is needed, and why the existing nodes are unsuitab
   ])
 })
 
+test('names swtpm among the needs of a VM with a TPM', () => {
+  const now = runs({ state: 'running', inSync: [], isWaiting: true })
+  const alone = { ...db, hosts: [a], tpm: true }
+  const { message } = describeVm({ voterCount: 3, gateway: undefined }, alone, now, [])
+  expect(message).toContain('with QEMU, swtpm and')
+})
+
 test.each([
   [2, 'replicated, but lost if the only voter fails: add a witness or a third node'],
   [3, 'protected'],

@@ -31,6 +31,22 @@ it('refuses a VM for which there is no room before it builds the image', async (
   await expect(vmCreate(vms as never, input, {})).rejects.toThrow('no reachable node can host')
 })
 
+it('without a gateway, says how to start one, also on a node that runs as a service', async () => {
+  const abilities = { architecture: hostArchitecture(), machineTypes: ['pc-q35-7.2', 'virt-7.2'] }
+  const host = { abilities, freeMebibytes: 4_096, vms: 0, rivals: 0, isGateway: false, cores: 4 }
+  const vms = {
+    leases: { view: () => ({ view: { epoch: 0n } }) },
+    definitions: { find: () => {}, all: [] },
+    nodes: { findHosts: () => [{ ...host, node: someVm().hosts[0] }], findGateways: () => [] },
+    formats: {},
+  }
+  const input = VM_COMMANDS['vm.create'].input.parse({ name: 'db', image: 'redis', backups: 0 })
+  const image = { ref: someVm().image, memoryMebibytesMin: 0, kernelArguments: '' }
+  await expect(defineVm(vms as never, input, { find: async () => image as never })).rejects.toThrow(
+    /up --gateway .*--systemd/,
+  )
+})
+
 it('gives the last room of a host to only one of the VMs that are created at once', async () => {
   const clock = createVirtualClock()
   await using group = createMemoryKeyValueStates({ clock })

@@ -38,6 +38,7 @@ let unixMs: number
 let hosts: LocalHosts
 let leaseListener: LeaseListener
 const warnings: string[] = []
+const endings: unknown[] = []
 let refusals: string[][]
 let changeCount: number
 let isDrained: boolean
@@ -69,9 +70,10 @@ beforeEach(() => {
     { clock, random: createSystemRandom() },
     { local: DAEMON, folder: '/never/started' },
   )
-  warnings.length = 0
+  warnings.length = endings.length = 0
   const logger: Logger = {
-    log: (level, _, fields) => {
+    log: (level, event, fields) => {
+      if (event === 'VM has ended here') endings.push(fields)
       if (level === 'warn') warnings.push((fields as { readonly why: string }).why)
     },
   }
@@ -277,6 +279,16 @@ it('a guest that cannot run here is marked as refused, to prevent retries', asyn
   await channel.send(encodeControl({ type: 'state', state }))
   await vi.waitFor(() => expect(refused.has(db)).toBe(true))
   expect(warnings).toEqual(['no such device'])
+})
+
+it('logs why a guest has ended', async () => {
+  const channel = come(controlPurpose('db'))
+  await vi.waitFor(() => expect([...hosts.byVm.keys()]).toEqual(['db']))
+  hosts.ensure(db, surroundings)
+  const why = 'swtpm has ended with SIGKILL.'
+  await channel.send(encodeControl({ type: 'state', state: { role: 'active', text: 'runs it' } }))
+  await channel.send(encodeControl({ type: 'state', state: { role: 'ended', text: why } }))
+  await vi.waitFor(() => expect(endings).toEqual([{ vm: 'db', why }]))
 })
 
 it('other nodes learn why a host fails to start, until it starts', async () => {
