@@ -15,7 +15,7 @@ const RECORDER = new URL('programs/loaded.ts', import.meta.url).href
 
 const NEVER = [
   /^NativeModule (internal\/deps\/undici|http2$|https$)/,
-  /node_modules\/(yaml|ws|@peculiar|@opentelemetry|nodemailer)\//,
+  /node_modules\/(yaml|ws|@noble\/curves|@peculiar|@opentelemetry|nodemailer)\//,
   /\/(gateway|nbd|volume)\/src\//,
   /\/(tasks|endpoints|processes)\/src\/(?!component\/|constants|errors)/,
   /\/ceph\/src\/(?!component\/(cli|commands|component|index)\.|constants|core\/cluster)/,
@@ -32,8 +32,8 @@ const NOT_IN_A_COMMAND = [
   /\/(fabric|identity|raft|ram|endophyte)\/src\//,
 ]
 /** The limits on loaded minified code, which are a little above the actual sizes. */
-const COMMAND_BYTES_MAX = 540_000
-const DAEMON_BYTES_MAX = 1_925_000
+const COMMAND_BYTES_MAX = 530_000
+const DAEMON_BYTES_MAX = 1_875_000
 /** See `SLICE_BYTES` of scripts/build/bundle.ts. */
 const PART_BYTES_MAX = 300_000
 

@@ -59,6 +59,24 @@ const withoutSshAddons: Plugin = {
   load: { filter: { id: /no-addon$/ }, handler: () => 'module.exports = undefined' },
 }
 
+/**
+ * Leaves out the curves that libp2p imports, 50 kB which every daemon would load. It needs them
+ * only for secp256k1, and to derive a key from a seed. Members and edges have whole Ed25519 keys,
+ * which it gives to Node's crypto. A stranger's secp256k1 key is refused like a malformed one.
+ */
+const withoutLibp2pCurves: Plugin = {
+  name: 'without-libp2p-curves',
+  resolveId: {
+    filter: { id: /^@noble\/curves\/(?:ed25519|secp256k1)\.js$/ },
+    handler: (_, importer) => (importer?.includes('/@libp2p/crypto/') ? '\0no-curves' : null),
+  },
+  load: {
+    filter: { id: /no-curves$/ },
+    handler: () => `const none = new Proxy({}, { get() { throw new Error('unsupported key') } })
+      export { none as ed25519, none as secp256k1 }`,
+  },
+}
+
 /** How Rolldown exports a name to other parts, before minification. */
 const EXPORT_GETTER =
   /^Object\.defineProperty\(exports, (\S+), \{\s+enumerable:[^}]+return (\S+);\s+\}\s+\}\);$/gm
@@ -115,7 +133,13 @@ async function split(slices: readonly Slice[]): Promise<readonly OutputChunk[]> 
     ...common,
     input: join(sources, 'cli.ts'),
     preserveEntrySignatures: 'allow-extension',
-    plugins: [polyfillInPlace, withoutSshAddons, withPrograms, withPlainExports],
+    plugins: [
+      polyfillInPlace,
+      withoutSshAddons,
+      withoutLibp2pCurves,
+      withPrograms,
+      withPlainExports,
+    ],
     external: ['bufferutil', 'utf-8-validate'],
     // The re-exports of our packages form cycles between chunks, which rule this optimization out.
     experimental: { chunkOptimization: { avoidRedundantChunkLoads: false } },
@@ -134,7 +158,9 @@ async function split(slices: readonly Slice[]): Promise<readonly OutputChunk[]> 
       chunkFileNames: '[name].js',
       codeSplitting: {
         includeDependenciesRecursively: false,
-        groups: [{ name: (id) => partOf.get(id) }],
+        // Every process runs the initial modules. Split by their other importers, they would be
+        // over a hundred parts, with 17 kB of code only to import each other.
+        groups: [{ name: (id) => partOf.get(id) }, { name: 'start', tags: ['$initial'] }],
       },
       intro: (chunk) => {
         const after = slices.find(({ name }) => name === chunk.name)?.after
