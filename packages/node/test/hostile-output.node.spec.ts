@@ -81,11 +81,12 @@ it('context list escapes the name of a network, which came in a token', async ()
 })
 
 it.each([
-  ['config validate', (file: string) => ['--config-dir', dirname(file)]],
-  ['deploy --plan', (file: string) => [file]],
-])('%s escapes what it quotes from a file', async (name, wordsOf) => {
+  ['config validate', HOSTILE, (file: string) => ['--config-dir', dirname(file)]],
+  // Compose's complaint is read only up to a line break.
+  ['deploy --plan', HOSTILE.replace('\n', ''), (file: string) => [file]],
+])('%s escapes what it quotes from a file', async (name, text, wordsOf) => {
   daemon.play({ text: 'x', fields: { choice: undefined } })
-  const content = { [HOSTILE]: HOSTILE, services: { [HOSTILE]: { image: HOSTILE } } }
+  const content = { [text]: text, services: { [text]: { image: text } } }
   const file = place.put('hostile/config.yaml', inOneLine(JSON.stringify(content)))
   const words = [...name.split(' '), ...wordsOf(file), '--data-dir', place.folder]
   const { stdout, stderr } = await mycelium(...words)

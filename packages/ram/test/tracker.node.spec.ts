@@ -25,9 +25,9 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup()
 })
 
-function createMemory(): NativeMemory {
+function createMemory(pages = PAGES): NativeMemory {
   const addon = loadAddon()
-  const memory = addon.createMemory(PAGES * addon.hostPageBytes, 'tracker-spec')
+  const memory = addon.createMemory(pages * addon.hostPageBytes, 'tracker-spec')
   cleanups.push(() => {
     memory.close()
   })
@@ -83,6 +83,22 @@ async function expectDetection(tracker: NativeTracker, child: ChildProcess): Pro
   expect(found).toContain(63)
   expect(found).not.toContain(32)
 }
+
+it('opens a tracker while a closed one is still being destroyed', async ({ skip }) => {
+  const memory = createMemory(2 ** 26 / loadAddon().hostPageBytes)
+  const bytes = new Uint8Array(memory.arrayBuffer())
+  for (let round = 1; round <= 30; round++) {
+    const tracker = await open(memory, round === 1 ? {} : { tier: 'async' })
+    needAsync(tracker, skip)
+    const source = loadAddon().createSource(memory, tracker)
+    await source.seed()
+    bytes.fill(round)
+    await source.capture()
+    // The source frees its copies of the pages first, and only then the tracker.
+    tracker.close()
+    source.close()
+  }
+})
 
 describe('tracker of another process', () => {
   it('finds its writes, and Node does not mistake a stop for an exit', async ({ skip }) => {

@@ -45,22 +45,6 @@ async function refusal(tier: (typeof TIERS)[number]): Promise<string | undefined
   }
 }
 
-it('opens a tracker while a closed one is still being destroyed', async ({ skip }) => {
-  const why = await refusal('async')
-  skip(why !== undefined, `tier async cannot be had here: ${why}`)
-  const { memory, bytes } = createMemory(4_096)
-  for (let round = 1; round <= 5; round++) {
-    const tracker = await openTracker(memory, 'async')
-    const source = loadAddon().createSource(memory, tracker)
-    await source.seed()
-    bytes.fill(round)
-    await source.capture()
-    // The source frees its copies of the pages first, and only then the tracker.
-    tracker.close()
-    source.close()
-  }
-})
-
 describe('native memory', () => {
   it('is shared by all mappings of its file', () => {
     const { memory, bytes } = createMemory()
