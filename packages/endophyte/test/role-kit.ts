@@ -113,9 +113,8 @@ export class RoleNode {
         channels: delayChannels(channels, (_, to) => this.onSend(to)),
         clock,
         watchPeer: ({ signal }, changed) => {
-          this.watchSignal = signal
           this.watches++
-          this.reportPeer = changed
+          Object.assign(this, { watchSignal: signal, reportPeer: changed })
         },
         ...(this.port && { port: this.port }),
       },

@@ -1,5 +1,6 @@
 /** Tests a machine's TPM with the real QEMU and swtpm. The test acts as the guest's driver. */
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,6 +16,7 @@ import {
 } from '../../src/machine/guarded-machine.ts'
 import { probeQemu, whyNoTpm } from '../../src/index.ts'
 import type { Machine } from '../../src/machine/machine.ts'
+import { Swtpm } from '../../src/machine/swtpm.ts'
 import { NamelessSocket } from '../../src/qemu/nameless-socket.ts'
 import { MEBIBYTE } from '../guest-hosts.ts'
 import { TpmClient } from './tpm-client.ts'
@@ -70,6 +72,16 @@ function findSwtpm(): number {
 describe.skipIf(NOT_TRIED)(`the TPM of a machine${NOT_TRIED}`, { timeout: 120_000 }, () => {
   it('is found by the probe', async () => {
     expect(await whyNoTpm()).toBeUndefined()
+  })
+
+  it('says why swtpm has ended, without the line that reads as if it had been wiped', async () => {
+    const failure = Promise.withResolvers<string>()
+    await using tpm = new Swtpm()
+    await tpm.start({ failed: failure.resolve })
+    tpm.control.write(Uint8Array.of(0, 0, 0, 2, 0, 0, 0, 0)) // CMD_INIT
+    await once(tpm.control, 'data')
+    process.kill(findSwtpm(), 'SIGKILL')
+    expect(await failure.promise).toMatch(/^swtpm has ended with [\w ]+\.$/)
   })
 
   it('goes on from a checkpoint, and boots from the disk that it has written then', async () => {
@@ -140,11 +152,7 @@ describe.skipIf(NOT_TRIED)(`the TPM of a machine${NOT_TRIED}`, { timeout: 120_00
     await start(machine, 'only')
     const pids = [machine.pid, findSwtpm()] as const
     expect(statSync(`/proc/${pids[1]}`).uid).toBe(process.getuid?.() || 65_534)
-    const exited = Promise.withResolvers<string>()
-    machine.addEventListener('exited', ({ detail }) => exited.resolve(detail.reason))
     process.kill(pids[victim === 'QEMU' ? 0 : 1], 'SIGKILL')
     await vi.waitUntil(() => !pids.some((pid) => existsSync(`/proc/${pid}`)), PATIENCE)
-    // At its start, swtpm prints a line that reads as if the TPM had been wiped.
-    if (victim === 'swtpm') expect(await exited.promise).toBe('swtpm has ended with SIGKILL.')
   })
 })
