@@ -74,7 +74,22 @@ export function describeSoak(report: SoakReport): readonly string[] {
   const share =
     `${promptPercent} % of ${client?.requests} requests ` +
     `were answered within ${PROMPT_MS / 1_000} s`
-  return [...describeFigures(report), ...(client ? [share] : []), verdictOf(report)]
+  const waits = client ? [share, ...describeLate(client, report.steps)] : []
+  return [...describeFigures(report), ...waits, verdictOf(report)]
+}
+
+/** Says how many answers were late in each kind of step, and outside of all steps. */
+function describeLate(client: Waits, steps: readonly StepReport[]): readonly string[] {
+  const kinds = [...Map.groupBy(steps, ({ kind }) => kind)].map(([kind, ofKind]) => {
+    const { late, longestMs } = sumOfWaits(ofKind)
+    const longest = `the longest wait ${inSeconds(longestMs)}`
+    return `  ${kind}: ${late} late in ${countOf(ofKind)}, ${longest}`
+  })
+  return [...kinds, `  between steps: ${client.late - sumOfWaits(steps).late} late`]
+}
+
+function countOf({ length }: readonly StepReport[]): string {
+  return `${length} ${length === 1 ? 'step' : 'steps'}`
 }
 
 function describeFigures({ client, steps }: MaintenanceReport): readonly string[] {
@@ -95,6 +110,5 @@ function describeFigures({ client, steps }: MaintenanceReport): readonly string[
 }
 
 function verdictOf({ ok, problem, steps }: MaintenanceReport): string {
-  const count = `${steps.length} ${steps.length === 1 ? 'step' : 'steps'}`
-  return ok ? `ok: no acknowledged write was lost in ${count}` : `FAILED: ${problem}`
+  return ok ? `ok: no acknowledged write was lost in ${countOf(steps)}` : `FAILED: ${problem}`
 }

@@ -21,9 +21,22 @@ it('passes a soak at its aim, and fails it with one more late answer', () => {
   expect(describeSoak(soak(36))).toEqual([
     'the longest wait of the client was 2.3 s',
     '99.9 % of 36000 requests were answered within 2 s',
+    '  drain: 3 late in 1 step, the longest wait 2.3 s',
+    '  between steps: 33 late',
     'ok: no acknowledged write was lost in 1 step',
   ])
   expect(soak(37)).toMatchObject({ ok: false, promptPercent: 99.897 })
+})
+
+it('counts the late answers of each kind of step', () => {
+  const death = { ...step, kind: 'death' as const, late: 0, longestMs: 1_100 }
+  const steps = [step, death, { ...step, late: 9, longestMs: 2_900 }]
+  const report = { ok: true, steps, client: { ...waits, late: 12 } }
+  expect(describeSoak(judgeSoak(report, { aim: 0, seed: 1 })).slice(2, -1)).toEqual([
+    '  drain: 12 late in 2 steps, the longest wait 2.9 s',
+    '  death: 0 late in 1 step, the longest wait 1.1 s',
+    '  between steps: 0 late',
+  ])
 })
 
 it('gives no share for a soak that ended early', () => {
