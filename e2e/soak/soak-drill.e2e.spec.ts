@@ -8,6 +8,7 @@ it.skipIf(why !== '')(
   `a soak mixes each kind of step, and counts the late answers${why && ` (not tried: ${why})`}`,
   { timeout: 4 * DRILL_MS_MAX },
   async ({ signal }) => {
+    // The long form holds the aim. In so short a run, one stall of a busy machine would miss it.
     const args = ['soak', '--no-guest', '--minutes', '0.2', '--interval', '3', '--aim', '0']
     const report = await runDrill<SoakReport>(args, signal)
     expect(report, report.problem).toMatchObject({ ok: true, exitCode: 0 })

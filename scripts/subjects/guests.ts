@@ -220,8 +220,10 @@ export const GUEST_SUBJECTS: readonly Subject[] = [
     needs: ['root', 'qemu'],
     short: { covers: 'each kind of step of `drill soak`, without a guest' },
     long: {
-      covers: 'its whole hour with a project, without a bound on the waits',
-      steps: [exitCode('mycelium', 'drill', 'soak', '--aim', '0')],
+      covers: 'its whole hour with a project, with 99.9 % of the answers within 2 s',
+      steps: [exitCode('mycelium', 'drill', 'soak')],
+      // An emulated guest that lacks CPU time answers late after each move.
+      isExclusive: true,
     },
   },
   {
