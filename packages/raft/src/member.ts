@@ -7,6 +7,7 @@ import { Alarm, withClockAndRandom } from '@mycelium/interface/system'
 import { RaftDriver } from './core/driver.ts'
 import type { DriverPorts, DriverState, ProposalOutcome, ReadOutcome } from './core/driver-ports.ts'
 import { type RaftStatus, RawNode } from './core/raw-node.ts'
+import { successorOf } from './core/successor.ts'
 import { durableEnd, WitnessRelay } from './core/witness-relay.ts'
 import type { EntryId, MembershipChange, Message, RaftId, Snapshot } from './core/types.ts'
 import { ProposalDroppedError, ProposalUnknownError, ReadDroppedError } from './errors.ts'
@@ -150,7 +151,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     const { bootstrap, core } = this.#config
     log.failed.throwIfAborted()
     const { signal } = this.#lifetime
-    log.failed.addEventListener('abort', () => this.#fail(log.failed.reason), { signal })
+    log.failed.addEventListener('abort', () => this.#failDisk(log.failed.reason), { signal })
     const { storage } = log
     const isEmpty = storage.lastIndex === 0 && storage.hardState.term === 0
     if (isEmpty && bootstrap !== undefined) {
@@ -223,6 +224,19 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     this.#end()
     this.#logger.log('error', 'raft member failed', { id: this.id, error: String(error) })
     this.emit('failed', { error })
+  }
+
+  /**
+   * A leader first tells a successor to campaign. Its connections stay open, so the others would
+   * wait for an election timeout, which can outlast a short lease.
+   */
+  #failDisk(error: unknown): void {
+    const status = this.#driver?.status()
+    const isWitness = (id: RaftId): boolean => this.#deps.thirdVoter?.has(id) === true
+    const to = status?.role === 'leader' ? successorOf(status, isWitness) : undefined
+    if (status && to)
+      this.#links.send(to, [{ type: 'timeout-now', from: this.id, to, term: status.term }])
+    this.#fail(error)
   }
 
   // ---- turns
@@ -332,7 +346,7 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
     try {
       await saved
     } catch (error) {
-      this.#fail(error)
+      this.#failDisk(error)
       return
     }
     this.#snapshotsTaken++

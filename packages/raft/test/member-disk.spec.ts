@@ -113,8 +113,8 @@ describe('a disk', () => {
       cause: full,
     })
     await group.clock.advance(1)
-    const { batches } = leader.transport
     leader.log.fail(full)
+    const { batches } = leader.transport
     await outcome
     await group.clock.advance(5_000)
     expect(told).toEqual([full])

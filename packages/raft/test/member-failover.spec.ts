@@ -54,6 +54,17 @@ describe('when the leader fails', () => {
     expect(await replaced(group, leader)).toBeGreaterThan(800)
   })
 
+  it.each([3, 5])('and its disk is the cause, %i nodes replace it at once', async (nodes) => {
+    const group = await started({ nodes })
+    const leader = await group.leader()
+    await leader.member.propose(bytes('x'))
+    await group.clock.advance(1_050)
+    leader.log.fail(new Error('the disk is full'))
+    expect(await replaced(group, leader)).toBeLessThan(100)
+    const next = await group.leader()
+    expect(await next.member.propose(bytes('y'))).toBe(2)
+  })
+
   it('a member with a longer log soon wins if the first candidate cannot', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()

@@ -20,7 +20,7 @@ export class DrilledVolume {
   owner: DrillNode
   readonly #formation: Formation
   readonly #user: DiskWorkload
-  #ttlMs: number
+  readonly #ttlMs: number
   readonly #isOnCeph: boolean
   #attached: CommandResult<'volume.attach'> | undefined
 
@@ -43,10 +43,9 @@ export class DrilledVolume {
     await this.takeOver(this.owner)
   }
 
-  /** Moves the volume to another owner gracefully, or attaches it again with another lease TTL. */
-  async handOver(node: DrillNode, ttlMs: number = this.#ttlMs): Promise<void> {
-    if (node === this.owner && ttlMs === this.#ttlMs) return
-    this.#ttlMs = ttlMs
+  /** Moves the volume to another owner gracefully. */
+  async handOver(node: DrillNode): Promise<void> {
+    if (node === this.owner) return
     await this.#user.stop()
     await this.#bounded('detaching', this.owner.command('volume.detach', { name }))
     await this.takeOver(node)

@@ -17,12 +17,8 @@ import {
   writeKey,
 } from './scenario.ts'
 
-/**
- * The TTL of the volume's lease. Under a hung disk it is shorter than the time for which a leader
- * tolerates that. Other faults may end the leader's replica, and an election with a split vote
- * outlasts so short a lease. They get the default TTL of volumes.
- */
-const TTL_MS = { hung: 3_500, other: 10_000, max: 30_000 } as const
+/** The volume's lease has the default TTL of a VM's, and must outlast every fault. */
+const TTL_MS = { default: 3_500, max: 30_000 } as const
 /** The pause between rounds of the workload. These faults last, so a light load meets them too. */
 const REST_MS = 100
 
@@ -39,7 +35,6 @@ export class DiskScenario implements Scenario {
   readonly #failed = new AbortController()
   readonly #user: DiskWorkload
   readonly #volume: DrilledVolume
-  readonly #slack: number
 
   constructor({ folder, note: progress, slack, ...deps }: ScenarioDeps, { places }: Wire) {
     const signal = AbortSignal.any([deps.signal, this.#failed.signal])
@@ -53,8 +48,8 @@ export class DiskScenario implements Scenario {
       this.#failed.abort(new DrillFailedError(message, { cause }))
     }
     this.#user = new DiskWorkload({ random: createSeededRandom(1), onFailed }, REST_MS)
-    this.#slack = slack
-    this.#volume = new DrilledVolume({ formation: this.formation, user: this.#user }, this.#ttlMs())
+    const ttlMs = Math.min(Math.round(TTL_MS.default * Math.max(1, slack)), TTL_MS.max)
+    this.#volume = new DrilledVolume({ formation: this.formation, user: this.#user }, ttlMs)
   }
 
   async form(): Promise<void> {
@@ -66,7 +61,7 @@ export class DiskScenario implements Scenario {
 
   async inject(fault: HealthFault, role: Role): Promise<Injection> {
     const { victim, other } = await chooseVictim(this.formation, role)
-    await this.#volume.handOver(other, this.#ttlMs(fault))
+    await this.#volume.handOver(other)
     const { names, isOut, repair } = await this.#injectFault(fault, victim, other)
     const expectWorking = async (): Promise<void> => {
       await writeKey(this.formation, other)
@@ -92,11 +87,6 @@ export class DiskScenario implements Scenario {
     }
     // This is not awaited, because its requests end only when the daemons do.
     void this.#user.stop()
-  }
-
-  #ttlMs(fault?: HealthFault): number {
-    const ms = fault === 'disk-hung' ? TTL_MS.hung : TTL_MS.other
-    return Math.min(Math.round(ms * Math.max(1, this.#slack)), TTL_MS.max)
   }
 
   async #injectFault(
