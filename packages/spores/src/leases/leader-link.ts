@@ -27,6 +27,13 @@ export const LEASE_WELCOME_MS = 300
  */
 export const LEASE_RELIABLE_BEAT_MS = 6_000
 
+/**
+ * A timer that is later than this shows that the process is overloaded or was paused. Responses may
+ * then be waiting unread, and get this time before the leader is judged. Otherwise the link would
+ * be set up again and again, which only adds to the load.
+ */
+const STALL_MS = 100
+
 export interface LeaderLinkDeps {
   readonly clock: Clock
   readonly random: Pick<Random, 'below'>
@@ -78,6 +85,8 @@ export class LeaderLink implements LeaseLink {
   readonly #overdue = new Map<NodeId, LinkSession>()
   #unfollow: (() => void) | undefined
   #cancelTimer: (() => void) | undefined
+  /** True while the timer waits for the responses that a stall has held up. */
+  #isCatchingUp = false
 
   constructor(deps: LeaderLinkDeps, handlers: LeaseLinkHandlers) {
     this.#deps = deps
@@ -311,14 +320,23 @@ export class LeaderLink implements LeaseLink {
   // ---- timers
 
   #arm(): void {
+    if (this.#isCatchingUp) return
     this.#cancelTimer?.()
     const sessions = [this.#session, this.#next].filter((session) => session !== undefined)
     const at = Math.min(...sessions.map(({ beatAt, until }) => Math.min(beatAt, until)))
     this.#cancelTimer =
-      at < Infinity ? this.#deps.clock.schedule(at, () => this.#tick()) : undefined
+      at < Infinity ? this.#deps.clock.schedule(at, () => this.#wake(at)) : undefined
+  }
+
+  #wake(dueAt: MonotonicMs): void {
+    const { clock } = this.#deps
+    if (clock.now() - dueAt <= STALL_MS) return this.#tick()
+    this.#isCatchingUp = true
+    this.#cancelTimer = clock.schedule(clock.now() + STALL_MS, () => this.#tick())
   }
 
   #tick(): void {
+    this.#isCatchingUp = false
     const now = this.#deps.clock.now()
     for (const session of [this.#session, this.#next]) {
       if (session === undefined) continue

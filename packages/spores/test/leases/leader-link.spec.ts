@@ -247,6 +247,24 @@ describe('a link over a reliable transport', () => {
   })
 
   it.each([
+    { isLossy: false, log: [] },
+    { isLossy: true, log: ['down'] },
+  ])('reads what a stall has held up before it judges its member: $log', async (one) => {
+    await using scene = await Scene.linked(true)
+    const stallMs = 2 * LEASE_LINK_TIMEOUT_MS
+    scene.ask(1)
+    await scene.elapse(LEASE_BEAT_MS - 2)
+    // The process stalls after the next hello. Its timers run first, and then it reads the welcome.
+    scene.lateMs = stallMs
+    if (!one.isLossy) scene.theirs.delayMs = LEASE_BEAT_MS + stallMs + 10
+    scene.theirs.isLossy = one.isLossy
+    await scene.elapse(10)
+    scene.lateMs = scene.theirs.delayMs = 0
+    await scene.elapse(LEASE_BEAT_MS + stallMs + LEASE_BEAT_MS)
+    expect(scene.log).toEqual(one.log)
+  })
+
+  it.each([
     { isAsked: true, downMs: LEASE_LINK_TIMEOUT_MS },
     { isAsked: false, downMs: LEASE_RELIABLE_BEAT_MS + LEASE_LINK_TIMEOUT_MS - LEASE_BEAT_MS },
   ])('goes down $downMs ms after its member stops responding', async ({ isAsked, downMs }) => {

@@ -1,5 +1,5 @@
 /** Fixtures for the tests of the lease link to the leader. */
-import type { NodeId } from '@mycelium/interface'
+import type { Clock, NodeId } from '@mycelium/interface'
 import { createMemoryTransports, type MemoryTransports } from '@mycelium/interface/testing'
 import type { LeaseClientFrame, LeaseServerFrame } from '@mycelium/lease/core'
 import { createSeededRandom, createVirtualClock, type VirtualClock } from '@mycelium/simulator'
@@ -118,6 +118,8 @@ export class Scene implements AsyncDisposable {
   readonly b: Member
   readonly link: LeaderLink
   readonly log: string[] = []
+  /** How late the timers run that the link sets from now on, as in an overloaded process. */
+  lateMs = 0
 
   constructor(loop?: LeaseLoop, isReliable?: boolean) {
     const { clock, leaders } = this
@@ -129,8 +131,13 @@ export class Scene implements AsyncDisposable {
     this.a = new Member(clock, this.theirs)
     this.b = new Member(clock, b)
     const random = createSeededRandom(1)
+    const late: Clock = {
+      now: () => clock.now(),
+      unixMs: () => clock.unixMs(),
+      schedule: (at, callback) => clock.schedule(at + this.lateMs, callback),
+    }
     this.link = new LeaderLink(
-      { clock, random, leaders, transport: this.own, loop, isReliable },
+      { clock: late, random, leaders, transport: this.own, loop, isReliable },
       {
         onUp: () => this.log.push('up'),
         onDown: () => this.log.push('down'),
