@@ -4,8 +4,8 @@
  * changes. The seed decides what happens, and the files are real.
  *
  * Safety: after each checkpoint the standby has the guest's memory and disk. A wrong reference
- * would be caught by its checksum, so no channel may end by itself either, and no checkpoint be
- * refused for its content.
+ * would be caught by its checksum, so no checkpoint may be refused for its content either. The
+ * primary drops the standby exactly when it has refused too many checkpoints in a row.
  */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -21,6 +21,7 @@ import {
   PAGE_BYTES,
   type RamPrimary,
   type RamStandby,
+  RefusedError,
   type Region,
 } from '@mycelium/ram'
 import { createWorld, type SimulationResult, type World } from '@mycelium/simulator'
@@ -57,11 +58,13 @@ class Pair {
   readonly #diskContent = Buffer.alloc(BYTES)
   #channel: BulkChannel | undefined
   #refuses = false
-  /** How many checkpoints the standby has refused since it last applied one. */
+  /** How many checkpoints the standby has refused since it last applied one or connected. */
   #refusalCount = 0
   /** The standby applies a checkpoint only once this resolves. */
   #applying = Promise.resolve()
   #fault: Error | undefined
+  /** Why the primary has dropped the standby since it connected. */
+  #dropped: Error | undefined
 
   constructor(world: World, active: Host, other: Host) {
     this.#world = world
@@ -81,13 +84,14 @@ class Pair {
       if (detail.code !== 'ERR_RAM_REJECTED') this.#fault = new Error(detail.text)
     })
     this.primary.addEventListener('backup:lost', ({ detail }) => {
-      if (this.#channel) this.#fault = detail.reason
+      if (this.#channel) this.#dropped = detail.reason
     })
   }
 
   /** Joins the disk, lets the guest work for some checkpoints, and only then joins the memory. */
   async connect(): Promise<void> {
-    this.#channel = undefined
+    this.#channel = this.#dropped = undefined
+    this.#refusalCount = 0
     for (const { id } of this.primary.standbys()) await this.primary.detach(id)
     const limits = { bufferBytesMax: 2 ** 24, messageBytesMax: 2 ** 21 }
     const { opener, acceptor } = createMemoryChannelPair(limits)
@@ -102,8 +106,9 @@ class Pair {
   async checkpoint(): Promise<void> {
     const { random, coverage } = this.#world
     for (let count = 1 + random.below(5); count > 0; count--) await this.#work()
-    const isChosen = this.#channel !== undefined && random.below(12) === 0
-    this.#refuses = isChosen && ++this.#refusalCount <= REFUSALS_MAX
+    const odds = this.#refusalCount > 0 ? 2 : 12
+    this.#refuses = this.#channel !== undefined && random.below(odds) === 0
+    if (this.#refuses) this.#refusalCount++
     const isOwn = random.below(10) === 0
     this.#source.compress(!isOwn && random.below(3) === 0)
     this.primary.setCompression(isOwn ? 'zstd' : 'none')
@@ -123,6 +128,13 @@ class Pair {
     const [cost] = this.#source.arrived(1)
     assert.ifError(this.#fault)
     if (this.#refuses) coverage.hit('a checkpoint was refused')
+    if (this.#refusalCount > REFUSALS_MAX) {
+      assert(this.#dropped instanceof RefusedError, 'the standby was not dropped for its refusals')
+      assert.deepEqual([by, this.primary.standbys()], [[], []])
+      coverage.hit('the standby was dropped')
+      return await this.connect()
+    }
+    assert.ifError(this.#dropped)
     if (by.length === 0) return await this.#untilReady()
     this.#refusalCount = 0
     if ((cost?.savedBytes ?? 0) > RUN_BYTES / 2) coverage.hit('pages were not sent')

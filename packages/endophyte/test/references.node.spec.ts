@@ -38,11 +38,18 @@ const BUGS = [
     'unite(changed, ahead.changed)',
     '',
   ],
+  [
+    'a standby that keeps refusing is never dropped',
+    'ram/src/core/primary.ts',
+    '++standby.resyncs > RESYNC_MAX',
+    'false',
+  ],
 ] as const
 
 test(`the standby has the guest's memory and disk, over ${SEEDS} seeds`, async () => {
   const { coverage } = await runSeeds(references, { packageName: 'endophyte', seeds: SEEDS })
   assertReached(coverage, ['a checkpoint was refused', 'pages were not sent'])
+  expect(coverage['the standby was dropped']).toBeGreaterThan(0)
 })
 
 test.each(BUGS.slice(0, shortOrLong(2, Infinity)))(
