@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { LeaseView, NodeId, VmPort } from '@mycelium/interface'
+import type { Clock, LeaseView, NodeId, VmPort } from '@mycelium/interface'
 import {
   createLeaseClient,
   createLeaseServer,
@@ -13,7 +13,7 @@ import {
   type LeaseServer,
   LeaseUnavailableError,
 } from '@mycelium/lease'
-import { createBoottimeClock, type Region } from '@mycelium/ram'
+import type { Region } from '@mycelium/ram'
 import { createSystemRandom } from '@mycelium/identity'
 import { createUnixChannels, type UnixChannels } from '@mycelium/rhizomorph'
 import { createVmPort } from '@mycelium/gateway'
@@ -24,6 +24,7 @@ import type { EndophyteEvents, HeldLeases, VmConfig } from '../src/index.ts'
 import { delayChannels } from './delayed-channels.ts'
 import { LinkCable } from './link-cable.ts'
 import { DISK_BYTES, MemoryMachine } from './memory-machine.ts'
+import { createRunningClock } from './running-clock.ts'
 
 /** The time limit for one wait. */
 const PATIENCE_MS = 30_000
@@ -271,7 +272,7 @@ export class RoleNode {
 
 /** One VM with its lease server, its hosts and the output that has been released. */
 export class RoleWorld {
-  readonly clock = createBoottimeClock()
+  readonly clock: Clock
   readonly folder: string
   readonly server: LeaseServer
   readonly nodes: RoleNode[] = []
@@ -296,7 +297,8 @@ export class RoleWorld {
   /** If true, the guests of hosts that are created from now on have a disk. */
   hasDisk = false
 
-  constructor(folder: string, server: LeaseServer) {
+  constructor(clock: Clock, folder: string, server: LeaseServer) {
+    this.clock = clock
     this.folder = folder
     this.server = server
   }
@@ -441,17 +443,16 @@ export class RoleWorld {
 /** Creates a world that is torn down when the test ends. */
 export async function makeRoleWorld(): Promise<RoleWorld> {
   const folder = await mkdtemp(join(tmpdir(), 'mycelium-roles-'))
-  const server = createLeaseServer(
-    { clock: createBoottimeClock() },
-    { folder: join(folder, 'leases') },
-  )
+  const clock = createRunningClock()
+  const server = createLeaseServer({ clock }, { folder: join(folder, 'leases') })
   await server.start()
-  const world = new RoleWorld(join(folder, 'channels'), server)
+  const world = new RoleWorld(clock, join(folder, 'channels'), server)
   onTestFinished(async () => {
     await Promise.all(world.nodes.map(({ host }) => host.stop()))
     await Promise.all(world.nodes.map((node) => node.disconnect()))
     await Promise.all(world.cables.map((cable) => cable.close()))
     await server.stop()
+    clock[Symbol.dispose]()
     await rm(folder, { recursive: true, force: true })
   })
   return world
