@@ -1,6 +1,7 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import type { NodeStatus } from '@mycelium/component'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { SLOW_MS } from '../../packages/storage/src/constants.ts'
 import { BUNDLE } from '../../packages/node/test/bundle.ts'
 import { must, mycelium, Place } from '../../packages/node/test/commands-kit.ts'
 import { Machine, PATIENCE, qemuIo, TEST_MS_MAX } from '../../packages/node/test/volumes-kit.ts'
@@ -107,9 +108,10 @@ const imageOf = (machine: Machine, volume: string): string => `${machine.copiesO
 it('keeps its replicas, and gets only what was written meanwhile', async () => {
   await using place = new Place()
   const [ann, bob] = [new Machine(place, 'ann'), new Machine(place, 'bob')]
-  // A replica that is dropped for being slow would be compared where it was last written.
-  ann.settings = bob.settings = { volumeSlowMs: 10_000 }
+  // The first writes must leave no dirty marks, so their owner has the daemon's usual patience.
+  ann.settings = { volumeSlowMs: SLOW_MS }
   await ann.found()
+  ann.settings = {}
   await bob.join(ann)
   const volumes = ['unused', 'closed', 'open']
   for (const name of volumes) {

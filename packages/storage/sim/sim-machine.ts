@@ -54,7 +54,10 @@ export const bytesOf = (tags: readonly number[]): Uint8Array =>
   new Uint8Array(Uint16Array.from(tags).buffer)
 
 export class SimMachine {
-  readonly node: NodeId
+  /** Its first id, which names it for good. */
+  readonly name: NodeId
+  /** The id under which it is reached. A replaced key changes it. */
+  node: NodeId
   readonly cache: Uint16Array = new Uint16Array(BLOCKS_MAX)
   readonly platter: Uint16Array = new Uint16Array(BLOCKS_MAX)
   readonly rotten: Set<number> = new Set()
@@ -81,7 +84,7 @@ export class SimMachine {
 
   constructor(stage: Stage, node: NodeId) {
     this.#stage = stage
-    this.node = node
+    this.name = this.node = node
     this.#alarm = new Alarm(() => this.step({ type: 'tick' }), stage.clock)
   }
 

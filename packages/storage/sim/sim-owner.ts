@@ -12,7 +12,8 @@ import type { StorageOracle } from './storage-oracle.ts'
 export const SLOW_MS = 400
 
 export interface Cluster extends Stage {
-  readonly machines: ReadonlyMap<NodeId, SimMachine>
+  /** The machines by each id that they have had. */
+  readonly machines: Map<NodeId, SimMachine>
   readonly oracle: StorageOracle
   epoch: bigint
   grantorAwayUntil: number
@@ -36,6 +37,8 @@ export class SimOwner {
    */
   hasWritten = false
   frozenUntil = 0
+  /** The number of moves that have no answer yet. */
+  movesCount = 0
   readonly #cluster: Cluster
   readonly #epoch: bigint
   readonly #core: Owner
@@ -71,7 +74,9 @@ export class SimOwner {
   /** @returns a function that cancels the operation */
   begin(operation: Operation, answer: (outcome: Outcome) => void = () => {}): () => void {
     const id = ++this.#lastId
+    if (operation.type === 'move') this.movesCount++
     this.#answers.set(id, (outcome) => {
+      if (operation.type === 'move') this.movesCount--
       this.hasWritten ||= operation.type === 'write'
       answer(outcome)
     })
@@ -203,7 +208,7 @@ export class SimOwner {
     const back = this.#lane(() => this.frozenUntil)
     const lose = (): void => back(() => this.#step({ type: 'lost', session: own }))
     there(() => {
-      if (clock.now() < machine.downUntil) return lose()
+      if (clock.now() < machine.downUntil || machine.node !== node) return lose()
       machine.sessions.set(session, {
         lose,
         reply: (id, reply) => {

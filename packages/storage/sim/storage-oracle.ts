@@ -87,8 +87,8 @@ export class StorageOracle {
     }
   }
 
-  obeyed({ node, header }: SimMachine, epoch: bigint): void {
-    const key = `${node} ${header?.disk}`
+  obeyed({ name, header }: SimMachine, epoch: bigint): void {
+    const key = `${name} ${header?.disk}`
     demand(!header || epoch >= (this.#promised.get(key) ?? 0n), '2, a copy obeyed an old epoch')
     this.#promised.set(key, epoch)
   }

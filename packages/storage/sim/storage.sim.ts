@@ -12,7 +12,7 @@ import {
   type SimulationResult,
 } from '@mycelium/simulator'
 import type { Range } from '../src/core/messages.ts'
-import { isInSync } from '../src/core/record.ts'
+import { copyOn, type CopyRecord, isInSync, type Renamed, withRenamed } from '../src/core/record.ts'
 import { BLOCK, BLOCKS_MAX, blocksOf, bytesOf, SimMachine, tagsOf } from './sim-machine.ts'
 import { type Cluster, SimOwner, SLOW_MS } from './sim-owner.ts'
 import { demand, StorageOracle } from './storage-oracle.ts'
@@ -47,9 +47,14 @@ class Run {
   readonly #cluster: Cluster
   /** The blocks that were corrupted on any replica. */
   readonly #rotted = new Set<number>()
+  /** The disks that a fault has wiped, each with the name of its machine. */
+  readonly #wiped = new Set<string>()
   readonly #hasDeputies: boolean
   /** Snapshots have their own random numbers, so a seed without them runs as it always did. */
   readonly #snapshotRandom: Random | undefined
+  /** So have replaced keys. */
+  readonly #keyRandom: Random | undefined
+  #renamed: Renamed | undefined
   #owner: SimOwner
   #zombie: SimOwner | undefined
   #lastTag = 0
@@ -58,6 +63,7 @@ class Run {
   constructor(seed: number) {
     this.#hasDeputies = seed % 2 === 0
     this.#snapshotRandom = seed % 3 === 0 ? createSeededRandom(seed, 'snapshots') : undefined
+    this.#keyRandom = seed % 5 === 0 ? createSeededRandom(seed, 'keys') : undefined
     const random = createSeededRandom(seed, name)
     const stage = {
       random,
@@ -91,6 +97,7 @@ class Run {
       if (this.#hasDeputies && random.below(4) === 0 && this.#owner.askForDelegation())
         clock.advanceSync(random.below(SLOW_MS / 4))
       if (faults.length > 0 && random.below(calm) === 0) this.#inflict(this.#pick(faults))
+      if (this.#keyRandom) this.#changeKeys(this.#keyRandom)
       if (this.#owner.isOpen && this.#owner.unanswered < 12) this.#work(this.#owner)
       if (this.#zombie?.isOpen && this.#zombie.unanswered < 12) this.#work(this.#zombie)
       if (this.#snapshotRandom?.below(6) === 0) this.#snapshot(this.#owner)
@@ -108,7 +115,7 @@ class Run {
 
   #failOver(): void {
     this.#owner.die()
-    this.#owner = new SimOwner(this.#cluster, this.#pick(NODES))
+    this.#owner = new SimOwner(this.#cluster, this.#cluster.machines.get(this.#pick(NODES))!.node)
   }
 
   #work(owner: SimOwner): void {
@@ -187,6 +194,7 @@ class Run {
       case 'wipe':
         if (oracle.inSync().every((one) => one.machine === machine)) return
         machine.kill(ms)
+        this.#wiped.add(`${machine.name} ${machine.header?.disk}`)
         return machine.wipe()
       case 'failover':
         return this.#failOver()
@@ -198,8 +206,9 @@ class Run {
       case 'grantor':
         return void (this.#cluster.grantorAwayUntil = until)
       case 'move': {
-        const nodes = NODES.filter(() => random.below(3) > 0)
+        const nodes = NODES.filter(() => random.below(3) > 0).map((one) => machines.get(one)!.node)
         return void (
+          this.#dueRename === undefined &&
           owner.isOpen &&
           nodes.length >= oracle.record.copiesMin &&
           owner.begin({ type: 'move', nodes })
@@ -214,6 +223,58 @@ class Run {
     }
   }
 
+  /** Restarts a machine under a new id. As after a drain, its replica is not being moved. */
+  #replaceKey(random: Random): void {
+    const { machines, oracle, coverage } = this.#cluster
+    const { copies } = oracle.record
+    const { node: from, isLeaving } = copies[random.below(copies.length)]!
+    if (isLeaving || this.#owner.movesCount > 0) return
+    const machine = machines.get(from)!
+    machine.node = `${from}+` as NodeId
+    machines.set(machine.node, machine)
+    machine.kill(random.below(3 * SLOW_MS))
+    this.#renamed = { from, to: machine.node }
+    if (oracle.inSync().every((one) => one.machine === machine))
+      coverage.hit('the only copy in sync has a new id')
+  }
+
+  /** The change of id that the record still lacks. */
+  get #dueRename(): Renamed | undefined {
+    const renamed = this.#renamed
+    return renamed && !copyOn(this.#cluster.oracle.record, renamed.to) ? renamed : undefined
+  }
+
+  /** Mirrors src/component/replicas/inherit.ts. */
+  #inherit(renamed: Renamed, way: 'open' | 'closed'): void {
+    const { oracle, coverage } = this.#cluster
+    const record = withRenamed(oracle.record, renamed)
+    coverage.hit(`inherited: ${way}`)
+    if (way === 'open') {
+      const nodes = record.copies.filter(({ isLeaving }) => !isLeaving).map(({ node }) => node)
+      return void this.#owner.begin({ type: 'move', nodes, renamed })
+    }
+    oracle.recorded(record)
+    this.#failOver()
+  }
+
+  #changeKeys(random: Random): void {
+    const renamed = this.#dueRename
+    if (random.below(renamed ? 10 : 40) > 0) return
+    if (renamed === undefined) return this.#replaceKey(random)
+    this.#inherit(renamed, this.#owner.isOpen && random.below(3) > 0 ? 'open' : 'closed')
+  }
+
+  /** Lets time pass, and returns whether the condition came to hold. */
+  #reaches(isDone: () => boolean = () => this.#owner.unanswered === 0): boolean {
+    for (let round = 0; round < 200 && !isDone(); round++)
+      this.#cluster.clock.advanceSync(SLOW_MS / 2)
+    return isDone()
+  }
+
+  #until(what: string, isDone?: () => boolean): void {
+    demand(this.#reaches(isDone), `all is healed, but ${what}`)
+  }
+
   #heal(): void {
     const { clock, machines, oracle, coverage } = this.#cluster
     this.#zombie?.die()
@@ -222,40 +283,76 @@ class Run {
       if (machine.hasFailed) machine.reboot(0)
     }
     clock.advanceSync(8 * SLOW_MS)
+    const renamed = this.#dueRename
+    if (renamed) {
+      this.#inherit(renamed, this.#owner.isOpen && !this.#owner.isDead ? 'open' : 'closed')
+      clock.advanceSync(8 * SLOW_MS)
+    }
     const left = oracle.inSync()
-    const isLost = (block: number): boolean =>
-      left.every(({ machine }) => machine.rotten.has(block))
-    if (left.length === 0) return coverage.hit('every copy in sync was wiped')
+    const inSync = oracle.record.copies.filter(isInSync)
+    if (left.length === 0) {
+      const isWiped = ({ node, disk }: CopyRecord): boolean =>
+        this.#wiped.has(`${machines.get(node)!.name} ${disk}`)
+      demand(inSync.every(isWiped), 'the last copy in sync was erased')
+      return coverage.hit('every copy in sync was wiped')
+    }
     // An owner that opened with too few replicas takes no data from later ones: see Limits in
     // ADVANCED.md.
-    const { copies, copiesMin } = oracle.record
-    const isHarmed = this.#rotted.size > 0 || left.length < copies.filter(isInSync).length
-    const isHeldUp = copiesMin > 1 && !this.#owner.hasWritten && isHarmed
+    const isHarmed = this.#rotted.size > 0 || left.length < inSync.length
+    const isHeldUp = oracle.record.copiesMin > 1 && !this.#owner.hasWritten && isHarmed
     if (this.#owner.isDead || isHeldUp) this.#failOver()
-    const owner = this.#owner
-    const until = (what: string, isDone: () => boolean = () => owner.unanswered === 0): void => {
-      for (let round = 0; round < 200 && !isDone(); round++) clock.advanceSync(SLOW_MS / 2)
-      demand(isDone(), `all is healed, but ${what}`)
+    const lost = this.#rewriteLost()
+    // A lost block keeps other replicas from joining. If writes need those, and have filled the log
+    // meanwhile, the rewrite is not admitted: see Limits in ADVANCED.md.
+    if (lost.length > 0 && oracle.record.copiesMin > 1 && !this.#reaches()) {
+      coverage.hit('reopened for a lost block')
+      this.#failOver()
+      this.#rewriteLost()
     }
-    until('it does not open', () => owner.isOpen)
-    const lost = [...this.#rotted].filter(isLost)
-    if (lost.length > 0 && oracle.record.copiesMin > 1) return coverage.hit('stuck at a lost block')
-    for (const block of [0, ...lost]) this.#write(owner, { offset: block * BLOCK, length: BLOCK })
-    until('operations wait')
-    until('a copy is behind', () =>
+    this.#until('operations wait')
+    this.#untilAtRest()
+    oracle.checkEqual('8, copies differ at rest')
+    this.#scrubAtRest()
+    this.#owner.begin({ type: 'close' }, oracle.flush())
+    this.#until('it does not close')
+    coverage.hit('whole again')
+  }
+
+  /** Writes block 0 and the blocks that every in-sync replica has lost. Returns the latter. */
+  #rewriteLost(): number[] {
+    const { oracle, coverage } = this.#cluster
+    this.#until('it does not open', () => this.#owner.isOpen)
+    const lost = [...this.#rotted].filter((block) =>
+      oracle.inSync().every(({ machine }) => machine.rotten.has(block)),
+    )
+    if (lost.length > 0) coverage.hit('a lost block is written again')
+    for (const block of [0, ...lost])
+      this.#write(this.#owner, { offset: block * BLOCK, length: BLOCK })
+    return lost
+  }
+
+  #untilAtRest(): void {
+    const { oracle } = this.#cluster
+    this.#until('a copy is behind', () =>
       oracle.record.copies.every((one) => isInSync(one) && !one.isLeaving),
     )
-    oracle.checkEqual('8, copies differ at rest')
+    this.#until('marks stay', () => oracle.inSync().every(({ machine }) => !machine.marks.size))
+  }
+
+  /** Scrubs beside a read of everything, or while a replica is slow enough to be dropped. */
+  #scrubAtRest(): void {
+    const { clock, random, oracle } = this.#cluster
+    const owner = this.#owner
+    const readAll = (): void => this.#read(owner, { offset: 0, length: owner.sizeBytes })
     owner.begin({ type: 'scrub' })
-    this.#read(owner, { offset: 0, length: owner.sizeBytes })
-    until('the scrub does not end')
+    if (random.below(2) === 0) readAll()
+    else this.#pick(oracle.inSync()).machine.frozenUntil = clock.now() + 2 * SLOW_MS
+    this.#until('the scrub does not end')
+    this.#untilAtRest()
     demand(
       oracle.inSync().every(({ machine }) => machine.rotten.size === 0),
       'the scrub left damage',
     )
-    until('marks stay', () => oracle.inSync().every(({ machine }) => machine.marks.size === 0))
-    owner.begin({ type: 'close' }, oracle.flush())
-    until('it does not close')
-    coverage.hit('whole again')
+    readAll()
   }
 }

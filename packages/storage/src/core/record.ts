@@ -151,5 +151,11 @@ const isCopy = ({ disk, boot, state, isLeaving, behind }: CopyRecord): boolean =
 
 export const isInSync = (copy: CopyRecord | undefined): boolean => copy?.state === 'in-sync'
 
+/** Gives a node's entry its new id. It keeps its state, which is about the files that it names. */
+export function withRenamed(record: VolumeRecord, { from, to }: Renamed): VolumeRecord {
+  const copies = record.copies.map((copy) => (copy.node === from ? { ...copy, node: to } : copy))
+  return { ...record, copies }
+}
+
 export const copyOn = (record: VolumeRecord | undefined, node: NodeId): CopyRecord | undefined =>
   record?.copies.find((copy) => copy.node === node)

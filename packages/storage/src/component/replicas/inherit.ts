@@ -1,7 +1,7 @@
 /** Takes over the replicas that the records list under this node's former id. */
 import type { NodeId } from '@mycelium/interface'
 import { within } from '@mycelium/interface/system'
-import { copyOn, encodeRecord, type VolumeRecord } from '../../core/record.ts'
+import { copyOn, encodeRecord, type VolumeRecord, withRenamed } from '../../core/record.ts'
 import { giveUp } from '../../leases/volume-leases.ts'
 import { idsOf, type VolumeDefinition } from '../definitions/definition.ts'
 import type { VolumeDeps } from '../deps.ts'
@@ -39,9 +39,10 @@ async function inherit(
     if (holder === undefined) await rename(deps, volume.id, former, signal)
     else {
       // Only the owner may write the record of an open volume.
-      const staying = renamed(record, former, self).copies.filter(({ isLeaving }) => !isLeaving)
+      const renamed = { from: former, to: self }
+      const staying = withRenamed(record, renamed).copies.filter(({ isLeaving }) => !isLeaving)
       const nodes = staying.map(({ node }) => node)
-      const job = { type: 'move', nodes, renamed: { from: former, to: self } } as const
+      const job = { type: 'move', nodes, renamed } as const
       await within(RECORD_MS, signal, (until) => holders.perform(volume, job, until))
     }
   } catch (error) {
@@ -54,12 +55,6 @@ async function inherit(
 const isDue = (record: VolumeRecord | undefined, former: NodeId, self: NodeId): boolean =>
   copyOn(record, former)?.isLeaving === false && copyOn(record, self) === undefined
 
-/** The entry keeps its state, which is about the files that its `disk` names. */
-function renamed(record: VolumeRecord, former: NodeId, self: NodeId): VolumeRecord {
-  const copies = record.copies.map((one) => (one.node === former ? { ...one, node: self } : one))
-  return { ...record, copies }
-}
-
 async function rename(
   { self, engine }: VolumeDeps,
   id: string,
@@ -70,7 +65,7 @@ async function rename(
   try {
     const record = await engine.status(id, { signal })
     if (isDue(record, former, self))
-      await lease.update(encodeRecord(renamed(record, former, self)), { signal })
+      await lease.update(encodeRecord(withRenamed(record, { from: former, to: self })), { signal })
   } finally {
     await giveUp(lease)
   }

@@ -1,6 +1,6 @@
 /** Synchronizes replicas by comparing chunk hashes, for failover, catch-up, repair and scrub. */
 import { DAMAGED, partsOf, type Range, type Reply } from '../messages.ts'
-import type { OwnerState, ScrubResult } from './owner-state.ts'
+import type { OwnerState, Peer, ScrubResult } from './owner-state.ts'
 import type { Procedure } from '../procedures.ts'
 import { anyEnded, askAll, type Session } from './session.ts'
 
@@ -21,6 +21,11 @@ export interface Parties {
 
 /** How many repaired regions may go unflushed. A longer flush would look like a timeout. */
 const FLUSH_REGIONS = 8
+/**
+ * How long a scrub waits for a replica that responds but is not current, in units of `slowMs`. It
+ * covers the return of one that the scrub's own reads have made slow enough to be dropped.
+ */
+const RETURN_PATIENCE = 16
 
 /** Returns the regions that any of the replicas has marked, in ascending order. */
 export function* markedOn(sessions: readonly Session[]): Procedure<number[]> {
@@ -64,19 +69,35 @@ export function* equalize(
   return { repairedBytes: work.repairedBytes, lostBytes: work.lostBytes }
 }
 
-/** Reads and repairs the whole volume on the current replicas. Leaving ones lose a tied vote. */
+/**
+ * Reads and repairs the whole volume on the current replicas. Leaving ones lose a tied vote. It
+ * waits for a replica that is only slow, because a scrub without it would miss its damage.
+ */
 export function* scrub(state: OwnerState): Procedure<ScrubResult> {
   const isLeaving = ({ node }: Session): number => Number(!state.wanted.nodes.includes(node))
   let [repairedBytes, lostBytes] = [0, 0]
+  const awaited = new Set(state.peers.values())
+  let until = state.runMs + RETURN_PATIENCE * state.config.slowMs
   for (let region = 0; region * state.config.regionBytes < state.sizeBytes;) {
+    const missing = (): Peer[] => [...awaited].filter((peer) => peer.session?.phase !== 'current')
+    yield () => state.runMs >= until || !missing().some((peer) => mayReturn(state, peer))
+    for (const peer of missing()) awaited.delete(peer)
     const sources = (yield* state.sources()).sort((one, other) => isLeaving(one) - isLeaving(other))
     const found = yield* equalize(state, { sources, isByMajority: true }, [region])
-    if (anyEnded(sources)) continue
     repairedBytes += found.repairedBytes
+    if (anyEnded(sources)) continue
     lostBytes += found.lostBytes
     region++
+    until = state.runMs + RETURN_PATIENCE * state.config.slowMs
   }
   return { repairedBytes, lostBytes }
+}
+
+/** Whether a replica is on its way to being current, as far as its latest session shows. */
+function mayReturn({ peers }: OwnerState, peer: Peer): boolean {
+  const { session } = peer
+  if (peers.get(peer.node) !== peer) return false
+  return !session?.isEnded || (session.fault === 'broken' && !session.isUnanswered)
 }
 
 interface Work extends Parties {

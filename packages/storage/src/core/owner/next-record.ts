@@ -2,7 +2,7 @@ import { Backlog } from './backlog.ts'
 import { scrub } from './equalize.ts'
 import type { OwnerState, Peer } from './owner-state.ts'
 import type { Procedure } from '../procedures.ts'
-import { copyOn, type CopyRecord, isInSync, type VolumeRecord } from '../record.ts'
+import { copyOn, type CopyRecord, isInSync, type VolumeRecord, withRenamed } from '../record.ts'
 import type { Session } from './session.ts'
 
 /**
@@ -47,6 +47,9 @@ const isVerified = ({ wanted, verified }: OwnerState): boolean =>
 export function nextRecord(state: OwnerState): VolumeRecord {
   const { record, wanted, isVerifying } = state
   const { sizeBytes, continuity, nodes, renamed } = wanted
+  // An entry that is renamed stays in sync, because it may be the only source for the others.
+  if (renamed && copyOn(record, renamed.from) && !copyOn(record, renamed.to))
+    return withRenamed(record, renamed)
   const mayLeave =
     areWantedProven(state) && !isVerifying && (isVerified(state) || !hasLeavingSource(state))
   const copies = record.copies
@@ -54,10 +57,8 @@ export function nextRecord(state: OwnerState): VolumeRecord {
     .map((copy) => ({ ...copy, isLeaving: !nodes.includes(copy.node) }))
     .filter(({ isLeaving, disk }) => !isLeaving || !(mayLeave || disk === ''))
   for (const node of nodes) {
-    if (copyOn(record, node)) continue
-    // The marks cover all that a recorded disk lacks, whichever node has it.
-    const { disk = '', boot = '' } = (renamed?.to === node && copyOn(record, renamed.from)) || {}
-    copies.push({ node, disk, boot, state: 'stale', isLeaving: false })
+    if (!copyOn(record, node))
+      copies.push({ node, disk: '', boot: '', state: 'stale', isLeaving: false })
   }
   return { ...record, sizeBytes, continuity, copies }
 }

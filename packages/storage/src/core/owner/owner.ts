@@ -185,6 +185,7 @@ export class Owner {
 
   #adopt(record: VolumeRecord): void {
     const state = this.#state
+    this.#followRename(record)
     state.record = record
     state.proposed = undefined
     followBacklogs(state)
@@ -197,8 +198,8 @@ export class Owner {
       state.peers.delete(node)
     }
     for (const { node, disk, boot, state: was } of record.copies) {
-      if (state.peers.has(node)) continue
-      const peer: Peer = {
+      if (this.#maintenance.has(node)) continue
+      const peer: Peer = state.peers.get(node) ?? {
         node,
         disk,
         boot,
@@ -214,6 +215,18 @@ export class Owner {
       state.peers.set(node, peer)
       this.#maintenance.set(node, maintenance)
       this.#procedures.add(maintenance)
+    }
+  }
+
+  /** What is known of a renamed replica holds for its new id, as after a restart of its node. */
+  #followRename(next: VolumeRecord): void {
+    const { peers, record } = this.#state
+    for (const [at, before] of record.copies.entries()) {
+      const [peer, copy] = [peers.get(before.node), next.copies[at]]
+      // Any other new entry has no disk yet.
+      if (!peer || !copy?.disk || peers.has(copy.node)) continue
+      peer.session?.end('broken')
+      peers.set(copy.node, { ...peer, node: copy.node, session: undefined })
     }
   }
 

@@ -40,8 +40,8 @@ export function* maintainReplica(state: OwnerState, peer: Peer): Procedure {
     if (session.round > 0) pause = PAUSE_FIRST
     pause = Math.min(pause, state.isRecorded(peer) ? PAUSE_MAX.recorded : PAUSE_MAX.other)
     // An attempt that reaches nobody stalls nothing, so retry soon and find a returning node early.
-    const isAway = session.disk === '' && fault === 'broken'
-    yield* state.pause((isAway ? Math.min(pause, PAUSE_MAX.recorded) : pause) * state.config.slowMs)
+    const delay = session.isUnanswered ? Math.min(pause, PAUSE_MAX.recorded) : pause
+    yield* state.pause(delay * state.config.slowMs)
   }
 }
 

@@ -77,6 +77,11 @@ export class Session {
     return this.phase === 'ended'
   }
 
+  /** Whether it has ended without reaching a replica that the owner could use. */
+  get isUnanswered(): boolean {
+    return this.disk === '' && this.fault === 'broken'
+  }
+
   get isFull(): boolean {
     return this.#withoutRoom.size > 0
   }
