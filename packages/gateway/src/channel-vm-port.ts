@@ -2,6 +2,7 @@ import { addAbortListener } from 'node:events'
 import {
   type AbortOptions,
   type BulkChannel,
+  type MonotonicMs,
   type NodeId,
   type VmPortActivation,
   VmPortFencedError,
@@ -10,7 +11,7 @@ import {
 import { errorOf } from '@mycelium/interface/errors'
 import { TypedTarget } from '@mycelium/interface/events'
 import { pause } from '@mycelium/interface/system'
-import { AGREEMENT_MS_MAX, FLUSH_MS_MAX, RECONNECT_MS, RECONNECT_MS_MAX } from './constants.ts'
+import { AGREEMENT_MS_MAX, FLUSH_MS_MAX, RECONNECT_BACKOFF, RECONNECT_MS } from './constants.ts'
 import { validFrames } from './core/frame-batch.ts'
 import { HostPort, type HostPortInput } from './core/host-port.ts'
 import { FrameSender } from './frame-sender.ts'
@@ -141,18 +142,24 @@ export class ChannelVmPort extends TypedTarget<VmPortEvents> implements Gateways
 
   async #dial(gateway: NodeId, unwanted: AbortSignal): Promise<void> {
     const signal = AbortSignal.any([this.#closing.signal, unwanted])
-    let pauseMs = RECONNECT_MS
+    const { clock } = this.#deps
+    const { share, msMin, msMax } = RECONNECT_BACKOFF
+    let lostAt: MonotonicMs | undefined
     while (!signal.aborted) {
       try {
         const channel = await this.#deps.channels.open(gateway, purposeOf(this.#vm), { signal })
-        pauseMs = RECONNECT_MS
+        lostAt = undefined
         using _ = addAbortListener(unwanted, () => channel.abort(unwanted.reason as Error))
         await this.#serve(gateway, channel)
       } catch {
         // The gateway is unreachable, not ready or gone. The loop retries.
       }
-      await pause(pauseMs, signal, this.#deps.clock)
-      pauseMs = Math.min(2 * pauseMs, RECONNECT_MS_MAX)
+      const pauseMs =
+        lostAt === undefined
+          ? RECONNECT_MS
+          : Math.min(Math.max(share * (clock.now() - lostAt), msMin), msMax)
+      lostAt ??= clock.now()
+      await pause(pauseMs, signal, clock)
     }
   }
 

@@ -28,8 +28,11 @@ export const AGREEMENT_MS_MAX = 300
 
 /** The first delay between attempts to reach a gateway. */
 export const RECONNECT_MS = 100
-/** The longest such delay. Attempts back off because the gateway may be gone for good. */
-export const RECONNECT_MS_MAX = 1_600
+/**
+ * Later delays are a share of the time without the gateway, within these bounds. It may be gone for
+ * good. But one that only restarts is needed soon, because a rollout then restarts the next.
+ */
+export const RECONNECT_BACKOFF = { share: 0.1, msMin: 250, msMax: 1_600 } as const
 
 /** How long a closing port may take to send the guest's last frames. */
 export const FLUSH_MS_MAX = 1_000

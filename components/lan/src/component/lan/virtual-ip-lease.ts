@@ -1,5 +1,5 @@
 import type { DhcpVirtualIp, DhcpVirtualIpDeps, LanLink, VirtualIp } from '@mycelium/gateway'
-import type { FencingLease, Logger } from '@mycelium/interface'
+import type { FencingLease, Logger, MonotonicMs } from '@mycelium/interface'
 import { pause } from '@mycelium/interface/system'
 import { dhcpNameOf, NAME_ROUTER } from '../../core/plan.ts'
 import { hostOf } from '../../core/networked-vm.ts'
@@ -7,7 +7,7 @@ import { POLL_INTERVAL_MS } from '../settling-loop.ts'
 import { macIn } from '../virtual-mac.ts'
 import { AddressSilence } from './address-silence.ts'
 import { DhcpSlot } from './dhcp-slot.ts'
-import { LeaseContest, type LeaseContestDeps, type Won } from './lease-contest.ts'
+import { type Bid, LeaseContest, type LeaseContestDeps, type Won } from './lease-contest.ts'
 import type { ResponderSockets } from './responder-sockets.ts'
 import { NameResponder } from './name-responder.ts'
 import { type DhcpStatus, leaseNameOf, type VirtualIpStatus, statusCodec } from './gateway-state.ts'
@@ -18,6 +18,8 @@ export const RETRY_MS = 1_000
 export const RELEASE_MS_MAX = 1_000
 /** The most problems that fit into a lease record. */
 const PROBLEMS_MAX = 24
+/** How long a new competitor waits for a VM's host to connect, and how often it checks. */
+const HOST_WAIT = { msMax: 3_000, pollMs: 50 } as const
 
 export interface VirtualIpLeaseDeps extends DhcpVirtualIpDeps, LeaseContestDeps {
   readonly logger: Logger
@@ -65,6 +67,7 @@ export class VirtualIpLease {
   readonly #dhcp: DhcpSlot | undefined
   readonly #contest: LeaseContest
   readonly #silence: AddressSilence
+  readonly #awaitsHostUntil: MonotonicMs
   readonly #running: Promise<void>
   #isUnpublished = false
   duty: Duty
@@ -77,6 +80,7 @@ export class VirtualIpLease {
     this.#silence = new AddressSilence(deps.clock)
     const machines = this.#silence.through(deps.machines)
     this.#contest = new LeaseContest({ ...deps, machines }, leaseNameOf(init.slot))
+    this.#awaitsHostUntil = deps.clock.now() + HOST_WAIT.msMax
     this.#running = this.#run()
   }
 
@@ -122,11 +126,7 @@ export class VirtualIpLease {
   async #holdOnce(signal: AbortSignal): Promise<'lost' | 'released'> {
     const { logger } = this.#deps
     const { slot: address } = this.#init
-    const record = new Uint8Array()
-    const won = await this.#contest.win(
-      (status) => this.#dhcp?.bidFor(status, signal) ?? { record },
-      signal,
-    )
+    const won = await this.#contest.win((status) => this.#bidFor(status, signal), signal)
     await using lease = won.lease
     if (won.heldAddress !== undefined) this.#silence.begin()
     await this.#serve(won, signal).catch((error: unknown) => {
@@ -135,9 +135,23 @@ export class VirtualIpLease {
     if (lease.lost.aborted) return 'lost'
     const options = { signal: AbortSignal.timeout(RELEASE_MS_MAX) }
     // A later publication under the same name must not use the released DHCP lease.
-    if (this.#dhcp && this.#isUnpublished) await lease.update(record, options)
+    if (this.#dhcp && this.#isUnpublished) await lease.update(new Uint8Array(), options)
     await lease.release(options)
     return 'released'
+  }
+
+  /**
+   * A gateway that has just started leaves an address in use to the others until a host has
+   * connected. Otherwise it could inherit the address when the daemon of that host stops, without
+   * which the host cannot connect.
+   */
+  async #bidFor(status: VirtualIpStatus | undefined, signal: AbortSignal): Promise<Bid> {
+    const { clock } = this.#deps
+    const bid = (await this.#dhcp?.bidFor(status, signal)) ?? { record: new Uint8Array() }
+    if (status?.address === undefined || this.#vms.length === 0) return bid
+    while (!signal.aborted && !this.#reachesVm() && clock.now() < this.#awaitsHostUntil)
+      await pause(HOST_WAIT.pollMs, signal, clock)
+    return bid
   }
 
   async #serve(won: Won, stopped: AbortSignal): Promise<void> {
@@ -185,13 +199,17 @@ export class VirtualIpLease {
   #answers(address: string): void {
     const waitedMs = this.#silence.end()
     if (waitedMs === undefined) return
-    const [vm, other] = [...this.duty.names.keys()].filter((name) => name !== NAME_ROUTER)
+    const [vm, other] = this.#vms
     const owner = vm !== undefined && other === undefined && { vm }
     this.#deps.logger.log('info', 'address answers again', { address, waitedMs, ...owner })
   }
 
+  get #vms(): readonly string[] {
+    return [...this.duty.names.keys()].filter((name) => name !== NAME_ROUTER)
+  }
+
   #reachesVm(): boolean {
-    return [...this.duty.names.keys()].some((vm) => this.#deps.reaches(vm))
+    return this.#vms.some((vm) => this.#deps.reaches(vm))
   }
 
   #open({ lease, heldAddress }: Won): VirtualIp | DhcpVirtualIp | undefined {
