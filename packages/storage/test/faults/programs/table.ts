@@ -11,7 +11,7 @@ const PATHS = ['native', 'typescript'] as const
 const USAGE = `usage: npm run storage-faults -- [OPTION]... [TRIAL]...
 
   --under NAME    ${WORKLOADS.join(', ')} (default: all at once)
-  --path NAME     ${PATHS.join(', ')} (default: one after the other)
+  --path NAME     ${PATHS.join(', ')} (default: both side by side)
   --ignore-flush  copies do that, in TypeScript: power-cuts and all-rebooted must fail
 
 Trials (default: all); the beginning of a name stands for all that begin so:
@@ -63,9 +63,8 @@ function readArguments(): RigInit[] {
 const runs = readArguments()
 const why = whyNoRig()
 if (why !== undefined) leave(EXIT_MACHINE_LACKS, why)
-for (const init of runs) {
-  const rig = startRig(init)
-  rig.stdout.pipe(process.stdout)
-  await once(rig, 'close')
-  if (rig.exitCode !== 0) process.exitCode = 1
-}
+// Each rig has its own namespaces and disks, and spends much of its time waiting for timeouts.
+const rigs = runs.map(startRig)
+for (const rig of rigs) rig.stdout.pipe(process.stdout)
+await Promise.all(rigs.map((rig) => once(rig, 'close')))
+if (rigs.some(({ exitCode }) => exitCode !== 0)) process.exitCode = 1

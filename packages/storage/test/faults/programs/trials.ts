@@ -21,7 +21,7 @@ const seconds = (): string => ((performance.now() - startedAt) / 1_000).toFixed(
 const deadline = setTimeout(() => assert.fail('it does not end'), TRIAL_MS_MAX)
 
 process.on('uncaughtException', (error) => {
-  console.log([...story, `FAILED ${trial}: ${error.stack}`].join('\n'))
+  console.log([...story, `FAILED ${trial} (${init.dataPath}): ${error.stack}`].join('\n'))
   process.exit(1)
 })
 
