@@ -10,10 +10,14 @@ const DOWNLOAD = String.raw`#!/bin/sh
 printf 'Content-Type: text/plain\r\n\r\n'
 while printf '%4000d\n' $((count += 1)); do sleep 0.3; done`
 
-/** The server's side of RFC 6455, for text frames of nine characters. */
+/**
+ * The server's side of RFC 6455, for text frames of nine characters. The network probes each route
+ * with a plain request, and would take an upgrade for no answer.
+ */
 const WEB_SOCKET = String.raw`while IFS=$' \r' read -r name value && [ "$name" ]; do
   case $name in [Ss]ec-[Ww]eb[Ss]ocket-[Kk]ey:) key=$value; esac
 done
+[ "$key" ] || { printf 'HTTP/1.1 426 \r\nContent-Length: 0\r\nConnection: close\r\n\r\n'; exit; }
 sum=$(printf %s258EAFA5-E914-47DA-95CA-C5AB0DC85B11 $key | sha1sum |
   cut -c -40 | xxd -r -p | base64)
 printf 'HTTP/1.1 101 \r\nUpgrade: websocket\r\nConnection: Upgrade\r\n'
