@@ -38,8 +38,10 @@ export async function runContained(
   const [said, complaint] = await Promise.all([
     text(child.stdout),
     text(child.stderr),
-    once(child, 'exit'),
+    once(child, 'exit').catch((error: unknown) => signal.aborted || Promise.reject(error)),
   ])
+  // The test has run out of time and has been reported, but only this output says where it was.
+  if (signal.aborted) process.stderr.write(complaint + said)
   expect(child.exitCode, complaint + said).toBe(0)
   return said
 }
