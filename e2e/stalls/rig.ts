@@ -83,18 +83,24 @@ export class Rig {
     process.exit(outcome ? 0 : 1)
   }
 
-  /** Starts guests one after another, and waits until all are protected and their clients write. */
+  /**
+   * Starts the guests of each machine one after another, and waits until all are protected and
+   * their clients write.
+   */
   async start(kind: 'VM' | 'project', guests: readonly Guest[]): Promise<void> {
     const names = new Map<string, string>()
-    for (const guest of guests) {
-      this.#guests.push(guest)
-      this.#answers.set(guest.name, [])
-      if (kind === 'VM') await createRowVm(this.lan.nodes[0], guest)
-      else await deployRowProject(this.#folder, guest)
-      const { address, holder } = await this.lan.waitProtected(guest.name)
-      names.set(address, guest.name)
-      note(`${guest.name} is protected, and ${holder.name} holds its address`)
+    this.#guests.push(...guests)
+    const startInTurn = async (ofMachine: readonly Guest[]): Promise<void> => {
+      for (const guest of ofMachine) {
+        this.#answers.set(guest.name, [])
+        if (kind === 'VM') await createRowVm(this.lan.nodes[0], guest)
+        else await deployRowProject(this.#folder, guest)
+        const { address, holder } = await this.lan.waitProtected(guest.name)
+        names.set(address, guest.name)
+        note(`${guest.name} is protected, and ${holder.name} holds its address`)
+      }
     }
+    await Promise.all([...Map.groupBy(guests, ({ host }) => host).values()].map(startInTurn))
     const [program = '', ...args] = [...this.lan.laptop.prefix, process.execPath, CLIENTS]
     const child = spawn(program, [...args, ...names.keys()], { stdio: ['pipe', 'pipe', 'inherit'] })
     createInterface({ input: child.stdout }).on('line', (line) => {
