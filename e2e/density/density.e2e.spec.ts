@@ -1,10 +1,12 @@
 /** Many projects with default settings on two small machines. */
+import { spawnSync } from 'node:child_process'
 import { getPriority } from 'node:os'
 import { rootCertificates } from 'node:tls'
 import { type DrillNode, findParentGroup } from '@mycelium/drills/testing'
 import { prepareRedisGuest } from '@mycelium/images'
-import { shortOrLong } from '@mycelium/test-support/long-form'
+import { IS_LONG_FORM, shortOrLong } from '@mycelium/test-support/long-form'
 import { expect, test, vi } from 'vitest'
+import { BOOT_PATIENCE, cutPower, expectBootsInOrder, untilProtected } from './boot-order.ts'
 import { CODE_MEBIBYTES, SmallMachines } from './small-machines.ts'
 
 const COUNT = shortOrLong(2, 16)
@@ -14,6 +16,8 @@ const [FIRST = '', LAST = ''] = [NAMES[0], NAMES.at(-1)]
 /** Sixteen projects get 8 GiB. What a machine and a deploy need does not shrink with fewer. */
 const MEBIBYTES = 768 + COUNT * 464
 const LIMIT_MEBIBYTES = MEBIBYTES + COUNT * CODE_MEBIBYTES
+/** A guest needs more for its boot than at rest, and after a power cut all guests boot. */
+const COLD_START_MEBIBYTES = LIMIT_MEBIBYTES + 1_280
 const PATIENCE = { timeout: shortOrLong(600_000, 1_200_000), interval: 3_000 }
 const PARENT = process.getuid?.() === 0 ? findParentGroup('memory') : undefined
 
@@ -72,6 +76,15 @@ async function deployAll(machines: SmallMachines): Promise<string[]> {
   return addresses
 }
 
+async function showCapacity(machines: SmallMachines, at: DrillNode): Promise<void> {
+  const capacity = await vi.waitFor(async () => {
+    const text = await at.type(['capacity'])
+    expect(text).toMatch(new RegExp(`reserve \\d+ of ${LIMIT_MEBIBYTES} MiB and use \\d+ MiB`))
+    return text
+  }, PATIENCE)
+  machines.say(capacity)
+}
+
 /** A container fills 300 MiB at once, which is more than its guest's grant has free. */
 async function growAndShrink(machines: SmallMachines, at: DrillNode): Promise<void> {
   const totalOf = async (): Promise<number> =>
@@ -89,12 +102,6 @@ async function growAndShrink(machines: SmallMachines, at: DrillNode): Promise<vo
       { ...PATIENCE, interval: 15_000 },
     )
   await untilIdle()
-  const capacity = await vi.waitFor(async () => {
-    const text = await at.type(['capacity'])
-    expect(text).toMatch(new RegExp(`reserve \\d+ of ${LIMIT_MEBIBYTES} MiB and use \\d+ MiB`))
-    return text
-  }, PATIENCE)
-  machines.say(capacity)
   await run(at, LAST, 'dd if=/dev/zero of=/dev/null bs=300M count=8')
   machines.say(`${LAST} has filled 300 MiB, and has ${await totalOf()} MiB`)
   machines.say(await at.type(['ps', LAST]))
@@ -157,6 +164,37 @@ async function passGrant(machines: SmallMachines, at: DrillNode): Promise<void> 
   machines.say(`${FIRST} has passed its grant, and is paused`)
 }
 
+/** The lost machine returns and gets half of the projects. Then both machines lose their power. */
+async function startCold(machines: SmallMachines, lost: DrillNode): Promise<void> {
+  const { lan, groups } = machines
+  const at = lan.otherThan(lost)
+  const order = NAMES.toReversed()
+  for (const group of groups) group.raiseLimit(COLD_START_MEBIBYTES)
+  await lost.restorePower()
+  await untilProtected(at, order)
+  for (const name of order.filter((_, index) => index % 2 === 1))
+    await at.command('vm.migrate', { name })
+  await untilProtected(at, order)
+
+  /** Returns the seconds from a power cut until the first project of the order answers. */
+  const measure = async (): Promise<number> => {
+    const { address } = await lan.waitProtected(LAST)
+    const [program = '', ...args] = [...lan.laptop.prefix, 'curl', '-sfm1', `${address}:8080`]
+    await cutPower(machines, order)
+    const since = performance.now()
+    await vi.waitUntil(() => spawnSync(program, args).status === 0, BOOT_PATIENCE)
+    return (performance.now() - since) / 1_000
+  }
+  const seconds = await measure()
+  await expectBootsInOrder(machines, order)
+  await untilProtected(at, order)
+
+  for (const name of order.slice(1)) await at.command('vm.stop', { name })
+  const aloneSeconds = await measure()
+  const times = `${seconds.toFixed(0)} s, and alone after ${aloneSeconds.toFixed(0)} s`
+  machines.say(`${LAST} answers after ${times}: ${(seconds / aloneSeconds).toFixed(2)} (aim: 2.5)`)
+}
+
 test(
   `${COUNT} projects on machines of ${MEBIBYTES} MiB survive a power loss and endless allocation`,
   { timeout: shortOrLong(5_400_000, 14_400_000) },
@@ -165,7 +203,8 @@ test(
     await using machines = await SmallMachines.start(PARENT, LIMIT_MEBIBYTES, signal)
     const { lan, groups, peaks } = machines
     const addresses = await deployAll(machines)
-    if (COUNT === 2) await growAndShrink(machines, lan.nodes[0])
+    await showCapacity(machines, lan.nodes[0])
+    if (IS_LONG_FORM) await growAndShrink(machines, lan.nodes[0])
 
     for (const name of NAMES) await lan.waitProtected(name)
     const request = machines.connect(addresses)
@@ -184,12 +223,14 @@ test(
     await allocateWithoutEnd(machines, survivor)
     expect((await request()).slice(GREEDY.length)).not.toContain(null)
     machines.say(await survivor.type(['ps', FIRST]).catch(String))
-    if (COUNT === 2) await passGrant(machines, survivor)
+    if (!IS_LONG_FORM) await passGrant(machines, survivor)
 
     expect((await request()).slice(GREEDY.length)).not.toContain(null)
     expect(await qemuPidsOn(survivor)).toEqual(pids)
     expect(groups.map(({ killCount }) => killCount)).toEqual([0, 0])
     machines.say(`the machines have used at most ${peaks.join(' and ')} of ${LIMIT_MEBIBYTES} MiB`)
+
+    if (IS_LONG_FORM) await startCold(machines, lost)
   },
 )
 
@@ -239,6 +280,7 @@ test(
   'a guest that waits for the memory to boot is stopped without its time to shut down',
   { timeout: 1_800_000 },
   async ({ signal, skip }) => {
+    skip(!IS_LONG_FORM, 'only in the long form')
     if (PARENT === undefined) return skip('it needs root, and the memory controller of cgroups')
     await using machines = await SmallMachines.start(PARENT, 2_048, signal)
     const { nodes } = machines.lan

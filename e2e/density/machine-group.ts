@@ -34,14 +34,12 @@ export class MachineGroup implements AsyncDisposable {
     const cpu = findCpuGroup()
     const others = cpu?.version === 1 ? [mkdtempSync(join(cpu.folder, PREFIX))] : []
     this.#folders = [this.#folder, ...others]
-    const bytes = `${mebibytes * MEBIBYTE}`
-    const limits = this.#isFirstVersion
-      ? { 'memory.limit_in_bytes': bytes, 'memory.memsw.limit_in_bytes': bytes }
-      : { 'memory.max': bytes, 'memory.swap.max': '0' }
-    for (const [file, value] of Object.entries(limits)) {
-      // A kernel without swap lacks the second file.
-      if (existsSync(join(this.#folder, file))) writeFileSync(join(this.#folder, file), value)
-    }
+    for (const [path, value] of this.#limitsOf(mebibytes)) writeFileSync(path, value)
+  }
+
+  raiseLimit(mebibytes: number): void {
+    // In version 1, the limit with swap may never be below the one without.
+    for (const [path, value] of this.#limitsOf(mebibytes).toReversed()) writeFileSync(path, value)
   }
 
   /** A wrapper command that runs a program in the group. */
@@ -88,6 +86,18 @@ export class MachineGroup implements AsyncDisposable {
     for (const folder of this.#folders) {
       await vi.waitFor(() => removeGroup(folder), { timeout: 60_000, interval: 200 })
     }
+  }
+
+  #limitsOf(mebibytes: number): (readonly [path: string, value: string])[] {
+    const bytes = `${mebibytes * MEBIBYTE}`
+    const limits = this.#isFirstVersion
+      ? { 'memory.limit_in_bytes': bytes, 'memory.memsw.limit_in_bytes': bytes }
+      : { 'memory.max': bytes, 'memory.swap.max': '0' }
+    const all = Object.entries(limits).map(
+      ([file, value]) => [join(this.#folder, file), value] as const,
+    )
+    // A kernel without swap lacks the second file.
+    return all.filter(([path]) => existsSync(path))
   }
 
   #figure(file: string, name: string): number {

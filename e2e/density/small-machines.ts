@@ -1,6 +1,6 @@
 /** Two machines whose memory is limited by cgroups, with projects of one nginx each. */
 import { spawn } from 'node:child_process'
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -19,6 +19,8 @@ const SAMPLE_MS = 250
 const REPORT_MS = 30_000
 const NOTABLE = /^\{.*"(?:warn|error|raft member changed)"/
 const CLIENTS = fileURLToPath(new URL('programs/clients.ts', import.meta.url))
+/** A wrapper command that runs a program on the CPUs that the file in its first argument lists. */
+const ON_CPUS = ['sh', '-c', 'exec taskset --cpu-list "$(cat "$0")" "$@"']
 
 /** A line written to /go makes the container's main process fill more than its guest has. */
 const composeOf = (isPrivileged: boolean): string => `services:
@@ -70,15 +72,11 @@ export class SmallMachines implements AsyncDisposable {
     ends.defer(() => timers.forEach(clearInterval))
   }
 
-  /**
-   * @param parent - the cgroup below which the machines get theirs
-   * @param cpus - the one CPU to which each machine is pinned. By default they share all
-   */
+  /** @param parent - the cgroup below which the machines get theirs */
   static async start(
     parent: string,
     mebibytes: number,
     signal: AbortSignal,
-    { cpus }: { readonly cpus?: readonly number[] } = {},
   ): Promise<SmallMachines> {
     await using ends = new AsyncDisposableStack()
     const folder = mkdtempSync(join(tmpdir(), 'density-'))
@@ -88,14 +86,21 @@ export class SmallMachines implements AsyncDisposable {
     await capTranslatedCode(folder, CODE_MEBIBYTES)
     process.argv[1] = BUNDLE // The nodes are started from it.
     const groups = [0, 1].map(() => ends.use(new MachineGroup(parent, mebibytes)))
-    const prefixes = groups.map(({ prefix }, index) => [
-      ...(cpus ? ['taskset', '--cpu-list', `${cpus[index]}`] : []),
-      ...prefix,
-    ])
+    const prefixes = groups.map(({ prefix }, index) => {
+      writeFileSync(cpuFileOf(folder, index), allowedCpus().join())
+      return [...ON_CPUS, cpuFileOf(folder, index), ...prefix]
+    })
     const lan = ends.use(
       await DrillLan.form({ folder, signal, note: print, prefixes }, SLACK, RANGE),
     )
     return new SmallMachines({ lan, groups, folder }, ends.move())
+  }
+
+  /** Gives each machine one core, for the programs that start from now on. */
+  pinToOneCoreEach(): void {
+    const cpus = allowedCpus()
+    for (const index of this.groups.keys())
+      writeFileSync(cpuFileOf(this.folder, index), `${cpus[index % cpus.length]}`)
   }
 
   /** Prints the text at once, with the memory of both machines. */
@@ -158,6 +163,21 @@ export class SmallMachines implements AsyncDisposable {
       this.peaks[index] = Math.max(this.peaks[index] ?? 0, usedMebibytes)
     }
   }
+}
+
+function cpuFileOf(folder: string, index: number): string {
+  return join(folder, `cpus-${index + 1}`)
+}
+
+/** Returns the CPUs on which this process may run. */
+function allowedCpus(): number[] {
+  const [, list = ''] = /^Cpus_allowed_list:\s*(\S+)/m.exec(
+    readFileSync('/proc/self/status', 'utf8'),
+  )!
+  return list.split(',').flatMap((range) => {
+    const [first = 0, last = first] = range.split('-').map(Number)
+    return Array.from({ length: last - first + 1 }, (_, index) => first + index)
+  })
 }
 
 /** The test runner would hold the output of `console` back. */
