@@ -7,11 +7,12 @@ import { NO_NAS } from './nas.ts'
 
 const NOT_TRIED = ONLY_LONG || NOT_CONTAINED || NO_NAS
 
-it.skipIf(NOT_TRIED).for([
-  { part: 'boot', what: 'a guest that boots without its NAS waits, and starts when it is back' },
-  { part: 'deaths', what: 'each line on NFS and on SMB is there once after 20 failures' },
-])(`$what${NOT_TRIED}`, { timeout: 3_600_000 }, async ({ part }, { signal }) => {
-  await prepareComposeGuest({ signal })
-  await prepareContainerArchive('busybox', { signal })
-  console.log(await runContained('shares', signal, part))
-})
+it.skipIf(NOT_TRIED)(
+  `NFS and SMB get each line once through 20 failures, and a guest waits for its NAS${NOT_TRIED}`,
+  { timeout: 3_600_000 },
+  async ({ signal }) => {
+    await prepareComposeGuest({ signal })
+    await prepareContainerArchive('busybox', { signal })
+    console.log(await runContained('shares', signal))
+  },
+)

@@ -5,18 +5,15 @@ import { it } from 'vitest'
 import { NOT_CONTAINED, runContained } from '../support/contained-kit.ts'
 
 const NOT_TRIED = NOT_CONTAINED || ONLY_LONG
+/** The test of a full database fills and grows a disk with `--survive disk`. */
+const STEPS = 'memory restart crowd outage disk kill memory failover fill disk restart fill memory'
 
-it
-  .skipIf(NOT_TRIED)
-  .for([
-    'memory fill disk fill restart fill memory',
-    'memory restart crowd outage disk kill memory failover',
-  ])(
-  `a project keeps its data through: %s${NOT_TRIED}`,
-  { timeout: 3_600_000 },
-  async (steps, { signal }) => {
+it.skipIf(NOT_TRIED)(
+  `a project keeps its data through: ${STEPS}${NOT_TRIED}`,
+  { timeout: 5_400_000 },
+  async ({ signal }) => {
     await prepareComposeGuest({ signal })
     await prepareContainerArchive('busybox', { signal })
-    console.log(await runContained('disk-changes', signal, ...steps.split(' ')))
+    console.log(await runContained('disk-changes', signal, ...STEPS.split(' ')))
   },
 )

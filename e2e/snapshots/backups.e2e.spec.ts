@@ -2,13 +2,14 @@
 import type { BackupReport } from '@mycelium/drills/testing'
 import { prepareComposeGuest, prepareContainerArchive } from '@mycelium/images'
 import { NOT_X86 } from '@mycelium/test-support/counting-system'
-import { ONLY_LONG } from '@mycelium/test-support/long-form'
+import { ONLY_LONG, shortOrLong } from '@mycelium/test-support/long-form'
 import { describe, it } from 'vitest'
 import { NOT_CONTAINED, runContained } from '../support/contained-kit.ts'
 import { runDrill } from '../support/drill-kit.ts'
 import { NO_MKFS } from '../support/shell-disk.ts'
 
 const NOT_TRIED = NOT_CONTAINED || NO_MKFS
+const ALL_STEPS = 'rollback undo clone kill backup test'
 const OWN_LOADER = [
   'memory,uefi rollback undo clone backup power',
   'disk,uefi rollback clone power',
@@ -29,19 +30,14 @@ describe.skipIf(NOT_TRIED)(`snapshots and backups${NOT_TRIED}`, { timeout: 3_600
   it.concurrent('roll back, clone and restore a VM whose memory is replicated', async ({
     signal,
   }) => {
-    console.log(await runContained('vm-snapshots', signal, 'memory', 'rollback', 'clone', 'backup'))
+    const steps = shortOrLong('rollback clone backup', ALL_STEPS)
+    console.log(await runContained('vm-snapshots', signal, 'memory', ...steps.split(' ')))
   })
 
-  it
-    .skipIf(ONLY_LONG)
-    .for([
-      'memory kill',
-      'memory rollback undo backup test',
-      'disk kill',
-      ...(NOT_X86 ? [] : OWN_LOADER),
-      'disk rollback undo clone backup test',
-    ])(`keep the disk of a VM through: %s${ONLY_LONG}`, async (steps, { signal }) =>
-    console.log(await runContained('vm-snapshots', signal, ...steps.split(' '))),
+  it.skipIf(ONLY_LONG).for([`disk ${ALL_STEPS}`, ...(NOT_X86 ? [] : OWN_LOADER)])(
+    `keep the disk of a VM through: %s${ONLY_LONG}`,
+    async (steps, { signal }) =>
+      console.log(await runContained('vm-snapshots', signal, ...steps.split(' '))),
   )
 
   it.skipIf(ONLY_LONG)(

@@ -25,7 +25,8 @@ export const GUEST_SUBJECTS: readonly Subject[] = [
     reads: ['packages/node/bench/apps/**'],
     short: { covers: "AVX, and the limits, modules and `sysctls` of a project's guest" },
     long: {
-      covers: 'a comparison with a stock Docker host, and seven stacks through a power failure',
+      covers:
+        'a reboot, a comparison with a stock Docker host, and seven stacks through a power failure',
       needs: ['app-programs'],
       isExclusive: true,
     },
@@ -37,7 +38,8 @@ export const GUEST_SUBJECTS: readonly Subject[] = [
     short: { covers: 'a Compose project in a real guest, through a power failure' },
     long: {
       covers: '`stop`, an unchanged deploy, and `drill project` with every kind of failure',
-      steps: [exitCode('mycelium', 'drill', 'project', '--kills', '20')],
+      // There are eleven kinds. The test of shares combines the failures with the other roles.
+      steps: [exitCode('mycelium', 'drill', 'project', '--kills', '11')],
     },
   },
   {
@@ -64,7 +66,8 @@ export const GUEST_SUBJECTS: readonly Subject[] = [
       isExclusive: true,
     },
     long: {
-      covers: 'sixteen projects on 8 GiB, their boots on one core, and the modes that reboot',
+      covers:
+        'sixteen projects on 8 GiB, one that grows, their boots on one core, and modes that reboot',
       needs: ['curl'],
       isExclusive: true,
     },
@@ -127,7 +130,6 @@ export const GUEST_SUBJECTS: readonly Subject[] = [
     long: {
       covers: 'a stock Debian through ten deaths, a move and a power cut, on two QEMUs',
       needs: ['mmdebstrap'],
-      isExclusive: true,
     },
   },
   kvm('kvm', 'debian-13', tap('check:kvm')),
@@ -280,9 +282,9 @@ export const GUEST_SUBJECTS: readonly Subject[] = [
     packages: ['lan', 'vms', 'endophyte'],
     needs: ['root', 'qemu'],
     tests: systemTests('vms'),
-    short: { covers: "hosts, a VM's screen, and a power failure right after a move" },
+    short: { covers: "hosts, and a VM's screen" },
     long: {
-      covers: 'manifests, moves, incompatible QEMUs, and the screen with UEFI',
+      covers: 'manifests, power failures after moves, incompatible QEMUs, and the screen with UEFI',
       needs: ['browser', 'vnc'],
     },
   },

@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { DrillLan } from '@mycelium/drills/testing'
 import { note } from '../../support/steps.ts'
 import { prepareImage } from '@mycelium/test-support/app-images'
+import { IS_LONG_FORM } from '@mycelium/test-support/long-form'
 
 const SLACK = 10
 const [bundle = '', folder = ''] = process.argv.slice(2)
@@ -58,8 +59,10 @@ await deployWith({ 'vm.swappiness': 17, ...settings })
 await assertSettings()
 note('the settings apply')
 await assert.rejects(deployWith({ 'vm.unknown': 1 }), /kernel refuses vm\.unknown: .*unknown key/)
-await at.type(['vm', 'stop', 'probe'])
-await at.type(['vm', 'start', 'probe'])
-await assertSettings()
-note('the settings apply after a boot')
+if (IS_LONG_FORM) {
+  await at.type(['vm', 'stop', 'probe'])
+  await at.type(['vm', 'start', 'probe'])
+  await assertSettings()
+  note('the settings apply after a boot')
+}
 process.stdout.write(`${JSON.stringify(output)}\n`, () => process.exit(0))

@@ -5,8 +5,8 @@
  * boot. It prints its steps, and fails if a guarantee is violated.
  *
  * The short form saves emulated work: its guest has one CPU and few health checks. The long form
- * also cuts the standby off, and runs the test cases for Compose's keys in the guest. It adds
- * `drill failover` and a container from a registry, an unchanged deploy and a stop as well.
+ * also runs the test cases for Compose's keys in the guest. It adds `drill failover` and a
+ * container from a registry, an unchanged deploy and a stop as well.
  */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
@@ -56,10 +56,10 @@ if (!IS_LONG_FORM) {
   const fewChecks = 'services: { db: { healthcheck: { interval: 1h, start_interval: 2s } } }'
   writeFileSync(join(folder, SHOP, 'compose.override.yaml'), fewChecks)
 }
-// Skip the power cut, which takes two minutes. `mycelium drill project` covers it.
+// The long form runs `mycelium drill project` too, with the other failures and the power cut.
 const init = {
-  kills: shortOrLong(1, 2),
-  deaths: ['plug', 'cut'],
+  kills: 1,
+  deaths: ['plug'],
   seconds: 1,
   powerCut: false,
   slack: SLACK,
@@ -73,10 +73,7 @@ const report = await new ProjectDrill(lan, init, deps).run().catch(async (error:
 assert.deepEqual(report.failures, [])
 assert.deepEqual(
   report.kills.map(({ ranGuest, heldAddress }) => ({ ranGuest, heldAddress })),
-  [
-    { ranGuest: true, heldAddress: true },
-    { ranGuest: false, heldAddress: true },
-  ].slice(0, init.kills),
+  [{ ranGuest: true, heldAddress: true }],
 )
 assert(report.acknowledged !== null && report.acknowledged > 0 && report.missing === 0)
 

@@ -1,8 +1,8 @@
 /**
- * usage: shares.ts BUNDLE FOLDER boot|deaths, as the first process of a PID and a network namespace
+ * usage: shares.ts BUNDLE FOLDER, as the first process of a PID and a network namespace
  *
  * Deploys a project on two machines that appends numbered lines to an NFS and an SMB share. Then it
- * runs and boots the guest without the NAS, or fails the machines 20 times.
+ * fails the machines 20 times, and runs and boots the guest without the NAS.
  */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -12,7 +12,7 @@ import { type Deployed, DrillLan, injectFailure } from '@mycelium/drills/testing
 import { prepareContainerArchive } from '@mycelium/images'
 import { startNas } from '../nas.ts'
 
-const [bundle = '', folder = '', part = ''] = process.argv.slice(2)
+const [bundle = '', folder = ''] = process.argv.slice(2)
 process.argv[1] = bundle
 const name = 'film'
 const [SLACK, WAIT_MS_MAX, DEATHS] = [3, 200_000, 20]
@@ -175,31 +175,29 @@ function checkPasswordIsSealed(): void {
 mkdirSync(join(folder, name))
 writeFileSync(join(folder, name, 'compose.yaml'), COMPOSE)
 await one.type(['share', 'add', 'media', `nfs://${nas.address}/media`])
-const first = ['--share', '/mnt/media=media', '--cpus', '1', '--memory', '512']
-if (part === 'boot') {
-  first.push('--standbys', '0')
-  await addPapers('a wrong password')
-  await assert.rejects(deploy(one, ...first), /share papers cannot be mounted.*Permission denied/)
-}
+const first = '--share /mnt/media=media --cpus 1 --memory 512 --survive memory'.split(' ')
+await addPapers('a wrong password')
+// A guest boots faster without a standby.
+const refused = deploy(one, ...first, '--standbys', '0')
+await assert.rejects(refused, /share papers cannot be mounted.*Permission denied/)
 await addPapers(PASSWORD)
-await deploy(one, ...first, '--survive', 'memory')
+await deploy(one, ...first, '--standbys', '1')
 await untilWritten()
 const connected = await mountConnections()
 note(`the guest writes over ${connected.join(' and ')}`)
+assert.equal((await deploy(other)).outcome, 'unchanged')
+await assert.rejects(one.type(['share', 'remove', 'media']), /is used by film/)
+checkPasswordIsSealed()
 
-if (part === 'boot') {
-  assert.equal((await deploy(other)).outcome, 'unchanged')
-  await assert.rejects(one.type(['share', 'remove', 'media']), /is used by film/)
-  checkPasswordIsSealed()
-  await runWithoutNas()
-  checkLines()
-  await bootWithoutNas()
-} else {
-  for (let number = 0; number < DEATHS; number++) await fail(number)
-  await untilWritten()
-  checkLines()
-  assert.deepEqual(await mountConnections(), connected)
-  note(`${counts().join(' and ')} lines are there once, over the same two connections`)
-}
+for (let number = 0; number < DEATHS; number++) await fail(number)
+await untilWritten()
+checkLines()
+assert.deepEqual(await mountConnections(), connected)
+note(`${counts().join(' and ')} lines are there once, over the same two connections`)
+
+await lan.waitProtected(name)
+await runWithoutNas()
+checkLines()
+await bootWithoutNas()
 await lan[Symbol.asyncDispose]()
 process.exit(0)

@@ -16,7 +16,8 @@ import { SshClient } from '@mycelium/test-support/ssh-client'
 const [bundle = '', folder = '', firmware, bus, card, disk, qemu] = process.argv.slice(2)
 process.argv[1] = bundle
 const note = (line: string): void => console.log(`${Math.round(process.uptime())} s: ${line}`)
-const DEATHS = 10
+/** The variant with UEFI has the repetitions. In the other, each QEMU takes over once. */
+const DEATHS = firmware === 'uefi' ? 10 : 2
 const [ROUTER, ADDRESS] = ['10.77.0.1', '10.77.0.9']
 /** An emulated boot under checkpoints takes minutes on a busy machine. */
 const WAIT_MS_MAX = 1_800_000
@@ -184,8 +185,11 @@ assert(lines.every((line, at) => line === `${at + 1}`))
 if (firmware === 'uefi') assert.equal((await inGuest('efibootmgr')).match(/node-\d/g)?.length, 2)
 note(`the power cut: all ${writer.count} lines are there, and the file system is clean`)
 
-await run('vm reboot box')
-assertClean(await nextBoot(), { wasCut: false })
+// A reboot shuts the guest down as a stop does, so one variant is enough.
+if (firmware === 'uefi') {
+  await run('vm reboot box')
+  assertClean(await nextBoot(), { wasCut: false })
+}
 await run('vm stop box')
 await run('vm start box')
 assertClean(await nextBoot(), { wasCut: false })
