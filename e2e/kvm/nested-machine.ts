@@ -46,9 +46,13 @@ const UNUSED_UNITS = [
 const CPU = `max,vendor=${VENDORS[0]},la57=off,erms=off,fsrm=off,fzrm=off,fsrs=off,fsrc=off`
 
 /**
- * A second socket, with the same CPU from another vendor. Two machines cannot take its place: the
- * clock of each counts its own instructions, so leases between them would not hold. `xlevel` adds
- * the CPUID leaf from which glibc reads the caches of a Hygon CPU. QEMU crashes on it otherwise.
+ * A second socket, with the same CPU from another vendor. Two machines cannot take its place. The
+ * clock of each counts its own instructions and skips idle time, so the clocks would drift apart
+ * without a bound, and no lease between them would hold. With the host's clock instead, an emulated
+ * daemon would miss its deadlines. Intel cannot be the other vendor, since QEMU emulates no VMX.
+ *
+ * `xlevel` adds the CPUID leaf from which glibc reads the caches of a Hygon CPU. QEMU crashes on it
+ * otherwise.
  */
 const SECOND_CPU = [
   ...['-smp', '1,sockets=2,maxcpus=2'],

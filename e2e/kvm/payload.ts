@@ -49,7 +49,7 @@ export async function makePayload(plan: Plan, directory: string): Promise<string
   if (plan.parts.includes('avx')) await writeAvxGuest(join(files, 'avx-user'))
   if (plan.parts.includes('vendors')) makeDisk('cpu-reporter', directory)
   if (plan.parts.includes('notifiers')) await makeGuest('disk-reader', directory)
-  for (const firmware of plan.parts.includes('loader') ? (['bios', 'uefi'] as const) : []) {
+  for (const firmware of plan.parts.filter((part) => part === 'bios' || part === 'uefi')) {
     makeCountingSystem(files, firmware)
     copyToCache(await prepareFirmware(firmware), files)
   }

@@ -11,7 +11,7 @@ function report(isOk: boolean, name: string): void {
   if (!isOk) process.exitCode = 1
 }
 
-/** Prints the results of a machine, and its other lines as comments. */
+/** Prints the results of a machine with the time of the run, and its other lines as comments. */
 export async function forwardResults(
   lines: AsyncIterable<string>,
   system: string,
@@ -21,8 +21,8 @@ export async function forwardResults(
   for await (const line of lines) {
     const [, verdict, name] = /^(ok|not ok) - (.*)$/.exec(line) ?? []
     if (line === END_LINE) isDone = true
-    else if (verdict !== undefined) report(verdict === 'ok', `${system}: ${name}`)
-    else console.log(line.startsWith('# ') ? line : `# ${line}`)
+    else if (verdict === undefined) console.log(line.startsWith('# ') ? line : `# ${line}`)
+    else report(verdict === 'ok', `${system}: ${name} (${Math.round(process.uptime())} s)`)
   }
   const hint = consoleLog === undefined ? '' : `; see ${consoleLog}`
   if (!isDone) report(false, `${system}: the machine ended early${hint}`)

@@ -10,26 +10,47 @@ export interface System {
   readonly rootTiers: readonly TrackerTierName[]
   /** The tier that a user in the group kvm must get. */
   readonly userTier: TrackerTierName
+  /** The parts that run unless others are named. */
+  readonly parts: readonly Part[]
 }
 
+/**
+ * The first system has the newest kernel and QEMU, and all tiers. Each other one repeats only the
+ * parts that its difference can affect.
+ */
 export const SYSTEMS = {
   'debian-13': {
     suite: 'trixie',
     hasUserfaultfd: true,
     rootTiers: ['async', 'sync', 'log', 'hash', 'shadow'],
     userTier: 'async',
+    parts: [
+      'start',
+      'avx',
+      'free-pages',
+      'offload',
+      'notifiers',
+      'scans',
+      'drill',
+      'uefi',
+      'takeover',
+    ],
   },
+  // Its kernel, its QEMU and its best tier differ.
   'debian-12': {
     suite: 'bookworm',
     hasUserfaultfd: true,
     rootTiers: ['sync', 'log', 'hash', 'shadow'],
     userTier: 'log',
+    parts: ['start', 'avx', 'free-pages', 'offload', 'notifiers', 'drill', 'uefi', 'takeover'],
   },
+  // Only its best tier differs. It has time left for `bios` and `vendors`, which need one system.
   'no-userfaultfd': {
     suite: 'trixie',
     hasUserfaultfd: false,
     rootTiers: ['log', 'hash', 'shadow'],
     userTier: 'log',
+    parts: ['start', 'drill', 'bios', 'takeover', 'vendors'],
   },
 } as const satisfies Readonly<Record<string, System>>
 
@@ -44,9 +65,9 @@ export type SystemName = keyof typeof SYSTEMS
  * - `notifiers`: the calls to KVM in one checkpoint, and saved states of earlier releases
  * - `scans`: the cost of a scan for each tier
  * - `drill`: `mycelium drill memory`, which also compares the memory after a state is loaded
- * - `loader`: systems with their own loader are taken over, and keep KVM's clock
- * - `root`, `user`: a network of daemons of that user takes a guest over and moves it
- * - `vendors`: a guest with `--survive disk` fails over to a host with another vendor's CPU
+ * - `uefi`, `bios`: a system with its own loader is taken over, and by UEFI keeps KVM's clock
+ * - `takeover`: the daemons of root and of a user take a guest over and move it, under load
+ * - `vendors`: a guest with `--survive disk` fails over to a daemon on another vendor's CPU
  */
 export const PARTS = [
   'start',
@@ -56,9 +77,9 @@ export const PARTS = [
   'notifiers',
   'scans',
   'drill',
-  'loader',
-  'root',
-  'user',
+  'uefi',
+  'bios',
+  'takeover',
   'vendors',
 ] as const
 export type Part = (typeof PARTS)[number]

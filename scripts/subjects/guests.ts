@@ -1,7 +1,7 @@
 /** The subjects that test VMs and Compose projects, and how clients reach them. */
 import { exitCode, type Step, type Subject, systemTests, tap } from './subject.ts'
 
-/** Returns the subject for one system of e2e/kvm/systems.ts. Each takes over an hour. */
+/** Returns the subject for one system of e2e/kvm/systems.ts. */
 function kvm(name: string, system: string, start?: Step): Subject {
   const args = ['--system', system]
   return {
@@ -13,7 +13,7 @@ function kvm(name: string, system: string, start?: Step): Subject {
       covers: `a guest starts under nested KVM on the system ${system}`,
       steps: [start ?? tap('test:kvm', ...args, '--part', 'start')],
     },
-    long: { covers: 'all parts of e2e/kvm/systems.ts', steps: [tap('test:kvm', ...args)] },
+    long: { covers: 'its parts in e2e/kvm/systems.ts', steps: [tap('test:kvm', ...args)] },
   }
 }
 

@@ -1,6 +1,6 @@
 /**
  * Runs the package for arm64 under KVM, in an emulated machine with Debian 13's kernel, and prints
- * TAP. The long form deploys a project on two hosts, and pulls the plug of the active one.
+ * TAP. The long form instead deploys a project on two hosts, and pulls the active one's plug.
  *
  *     sudo npm run test:kvm-arm64
  */

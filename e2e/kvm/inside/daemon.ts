@@ -12,9 +12,9 @@ import {
 /** The command `mycelium`. */
 export const BIN = '/opt/mycelium/dist/bin.js'
 
-export class Daemon implements Disposable {
+export class Daemon {
+  readonly user: string
   readonly #unit: string
-  readonly #user: string
   readonly #directory: string
   readonly #cpu: number | undefined
   /** The node's id, once it has founded or joined a network. */
@@ -27,7 +27,7 @@ export class Daemon implements Disposable {
   constructor(name: string, user: string, settings: readonly string[], cpu?: number) {
     this.#cpu = cpu
     this.#unit = `mycelium-${name}.service`
-    this.#user = user
+    this.user = user
     this.#directory = join('/srv', name)
     mkdirSync(this.#directory)
     const all = ['listen: [/ip4/127.0.0.1/tcp/0]', ...settings]
@@ -38,7 +38,7 @@ export class Daemon implements Disposable {
   /** Runs the command line as the node's user, and returns what it prints. */
   type(args: readonly string[], input = ''): string {
     const places = ['--data-dir', join(this.#directory, 'data'), '--config-dir', this.#directory]
-    const command = ['-u', this.#user, '--', process.execPath, BIN, ...args, ...places]
+    const command = ['-u', this.user, '--', process.execPath, BIN, ...args, ...places]
     return execFileSync('runuser', command, { input, encoding: 'utf8', cwd: '/', stdio: 'pipe' })
   }
 
@@ -69,12 +69,5 @@ export class Daemon implements Disposable {
   /** The last lines that the daemon has logged. */
   get log(): string {
     return execFileSync('journalctl', ['-u', this.#unit, '-n', '15', '-o', 'cat']).toString()
-  }
-
-  /** Ends the daemon, and also the host processes that outlive it. */
-  [Symbol.dispose](): void {
-    if (this.id === '') return
-    execFileSync('systemctl', ['kill', '--signal=KILL', this.#unit], { stdio: 'ignore' })
-    execFileSync('systemctl', ['stop', this.#unit], { stdio: 'ignore' })
   }
 }

@@ -4,6 +4,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { release } from 'node:os'
 import { END_LINE, type Part, type Plan, type System, SYSTEMS } from '../systems.ts'
 import { check } from './check.ts'
+import type { Hosts } from './hosts.ts'
 import { tryStart } from './start.ts'
 import { describeScanCosts } from './tracking.ts'
 
@@ -13,6 +14,11 @@ const NO_USERFAULTFD = '/run/systemd/system/service.d/no-userfaultfd.conf'
 
 const plan = JSON.parse(readFileSync('/opt/plan.json', 'utf8')) as Plan
 const system: System = SYSTEMS[plan.system]
+
+let hosts: Promise<Hosts> | undefined
+/** The last parts of a plan share one network, which runs until the machine ends. */
+const sharedHosts = (): Promise<Hosts> =>
+  (hosts ??= import('./hosts.ts').then(({ formHosts }) => formHosts(system)))
 
 const PARTS: Readonly<Record<Part, () => Promise<unknown>>> = {
   start: () => tryStart(system, PAGE_TOUCHER),
@@ -26,9 +32,9 @@ const PARTS: Readonly<Record<Part, () => Promise<unknown>>> = {
       for (const line of await describeScanCosts('kvm', PAGE_TOUCHER)) console.log(line)
     }),
   drill: async () => (await import('./drill.ts')).tryDrill(system),
-  loader: async () => (await import('./own-loader.ts')).tryOwnLoader(),
-  root: async () => (await import('./takeover.ts')).tryTakeover('root', system),
-  user: async () => (await import('./takeover.ts')).tryTakeover('user', system),
+  uefi: async () => (await import('./own-loader.ts')).tryOwnLoader('uefi', await sharedHosts()),
+  bios: async () => (await import('./own-loader.ts')).tryOwnLoader('bios', await sharedHosts()),
+  takeover: async () => (await import('./takeover.ts')).tryTakeover(await sharedHosts()),
   vendors: async () => (await import('./vendors.ts')).tryVendors(),
 }
 

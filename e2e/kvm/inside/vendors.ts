@@ -1,6 +1,7 @@
 /**
- * The part `vendors`: the machine has an AMD CPU and a Hygon CPU, and each of two hosts is confined
- * to one of them. A guest with `--survive disk` runs programs/cpu-reporter.c, and fails over.
+ * The part `vendors`: the machine has an AMD CPU and a Hygon CPU, and each of two daemons is
+ * confined to one of them. A guest with `--survive disk` runs programs/cpu-reporter.c, and fails
+ * over. The daemons share one kernel and its module kvm_amd; nested-machine.ts says why.
  */
 import assert from 'node:assert/strict'
 import { VENDORS } from '../systems.ts'
@@ -11,8 +12,8 @@ import { name, Network, wait } from './network.ts'
 const IMAGE = 'cpu-reporter'
 
 export async function tryVendors(): Promise<void> {
-  using amd = new Daemon('vendors-amd', 'root', ['gateway: 10.77.0.1/24'], 0)
-  using hygon = new Daemon('vendors-hygon', 'root', [], 1)
+  const amd = new Daemon('vendors-amd', 'root', ['gateway: 10.77.0.1/24'], 0)
+  const hygon = new Daemon('vendors-hygon', 'root', [], 1)
   const network = new Network(amd, [amd, hygon])
   const booted: string[] = []
   /** Waits until the guest has added its active host's vendor to those on its disk. */
@@ -47,14 +48,15 @@ export async function tryVendors(): Promise<void> {
       await network.waitProtected()
       await awaitBoot()
     },
-    "after a failover it has its disk, and sees the other host's CPU": async () => {
+    'after vm failover it has its disk, and sees the other CPU': async () => {
       await amd.command('vm.failover', { name })
       await awaitBoot()
       assert.deepEqual(booted.toSorted(), VENDORS)
     },
   }
   for (const [text, step] of Object.entries(steps)) {
-    if (await check(`AMD with Hygon: ${text}`, step)) continue
+    if (await check(`two daemons of one machine, on an AMD and a Hygon CPU: ${text}`, step))
+      continue
     await network.describe()
     break
   }
