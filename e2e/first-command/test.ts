@@ -3,8 +3,7 @@
  * directory, no cache and no package lists. Installed system packages remain; new-machine.sh tests
  * a bare system. Prints TAP.
  *
- * The short form copies this checkout's native files, because CI has just compiled them from a
- * clean clone too. `MYCELIUM_LONG_TESTS=1` compiles them again.
+ * It copies this checkout's native files to save time. new-machine.sh compiles them again.
  */
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
@@ -24,7 +23,6 @@ import { homedir, tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
-import { IS_LONG_FORM } from '../../test-support/long-form.ts'
 import { root } from '../../test-support/system.ts'
 
 /** The first command of the README. */
@@ -46,7 +44,7 @@ function clone(to: string): void {
     if (existsSync(join(root, file))) cpSync(join(root, file), join(to, file))
     else rmSync(join(to, file), { force: true })
   }
-  const prebuilds = IS_LONG_FORM ? [] : [`packages/!(node)/prebuilds/linux-${process.arch}/*`]
+  const prebuilds = `packages/!(node)/prebuilds/linux-${process.arch}/*`
   // The copies must be newer than the C sources that the installation is about to download.
   const tomorrow = new Date(Date.now() + 86_400_000)
   for (const file of globSync(prebuilds, { cwd: root })) {

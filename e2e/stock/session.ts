@@ -1,7 +1,7 @@
 /**
  * usage: session.ts LAYER...
  *
- * Boots one stock machine whose layers have the unit of a session of systemd-guest.ts, and forwards
+ * Boots one stock machine whose layers have the unit of a session of e2e/systemd, and forwards
  * the session's TAP output. It boots the machine again after each reboot, until the session ends.
  */
 import { existsSync, readFileSync } from 'node:fs'

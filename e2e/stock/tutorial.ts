@@ -20,14 +20,22 @@ import { Machine } from './machine.ts'
 import { OWNER, writeBelow } from './root.ts'
 import { SteadyClient } from './steady-client.ts'
 
+/** A Debian package of the product. */
+export interface Package {
+  /** Its path on the machines. */
+  readonly path: string
+  readonly version: string
+}
+
 export interface TutorialInit {
   readonly layers: readonly string[]
   /** The image that the registry serves as `nginx`. */
   readonly archivePath: string
-  /** The path of the package on the machines. */
-  readonly installed: string
+  readonly current: Package
+  /** If set, the machines begin with this package, and get the current one after the deploy. */
+  readonly released: false | Package
   /** For the long form: a newer package, and the package of a library that QEMU loads. */
-  readonly update: false | { readonly file: string; readonly library: string }
+  readonly update: false | { readonly newer: Package; readonly library: string }
 }
 
 const PROJECT = 'photos'
@@ -36,7 +44,9 @@ const GUEST_MS_MAX = 900_000
 /** Bounds one step. It only ends a hang. */
 const STEP_MS_MAX = 30 * 60_000
 
-const { layers, archivePath, installed, update } = JSON.parse(process.argv[2] ?? '') as TutorialInit
+const { layers, archivePath, current, released, update } = JSON.parse(
+  process.argv[2] ?? '',
+) as TutorialInit
 const lan = await createLan()
 const machines = [1, 2].map((number) => new Machine({ lan, number, layers }))
 const { commands, composeFile } = readTutorialPage(await startRegistry())
@@ -51,13 +61,18 @@ await step('the machines boot with a firewall, and apt installs the package', as
     await machine.run('ufw', '--force', 'enable')
     // QEMU recommends a desktop's libraries, which take minutes. One machine gets them.
     const isWhole = update && machine === machines[0]
-    await install(machine, ...(isWhole ? [] : ['--no-install-recommends']), installed)
+    await install(
+      machine,
+      ...(isWhole ? [] : ['--no-install-recommends']),
+      (released || current).path,
+    )
   })
 })
 await step('up, join and witness add form a network', async () => {
   const [, code = ''] = new RegExp(`join (${JOIN_CODE.source})`).exec(await typeNext()) ?? []
   assert.match(await typeNext(code), /^joined garden: 2 machines\./m)
   assert.match(await typeNext(), /2 voters and a witness/)
+  if (released) return
   await onBoth((machine) => assert.rejects(machine.run(...AS_OWNER, 'mycelium', 'ps'), /with sudo/))
 })
 const [url, client] = await step('deploy pulls the image by its name, and serves it', async () => {
@@ -66,16 +81,19 @@ const [url, client] = await step('deploy pulls the image by its name, and serves
   await untilProtected()
   return [found, new SteadyClient(found)] as const
 })
+if (released) await replacePackage(released, current)
 await survives('drill failover', async () => {
   assert.match(await typeNext(), /^ok: a client waited .*connection survived/m)
 })
+// The host process that has taken over is still that of the release.
+if (released) await renewProcesses()
 const unplugged = await untilProtected()
 await survives(`a pulled plug of ${unplugged.name}`, () => unplugged.pullPlug())
-if (update) await runLongForm(update.file, update.library)
+if (update) await runLongForm(update.newer, update.library)
 console.log(`    1..${stepCount}`)
 process.exit(0)
 
-async function runLongForm(newer: string, library: string): Promise<void> {
+async function runLongForm(newer: Package, library: string): Promise<void> {
   await survives('its return as the standby', async () => {
     await unplugged.boot()
     await untilProtected()
@@ -83,13 +101,7 @@ async function runLongForm(newer: string, library: string): Promise<void> {
   await survives('a restart of the unit', () =>
     keepsGuest((active) => active.run('systemctl', 'restart', 'mycelium')),
   )
-  await survives('the installation of a newer package', async () => {
-    for (const machine of machines) {
-      await keepsGuest(() => install(machine, newer))
-      const { version } = await ask<'status'>(machine, 'status', '--wait')
-      assert.equal(version, '99.0.0')
-    }
-  })
+  await replacePackage(current, newer)
   await survives("an update of QEMU's library, after which needrestart restarts nothing", () =>
     keepsGuest(async (active) => {
       const daemon = (): Promise<string> => active.run('systemctl', 'show', '-PMainPID', 'mycelium')
@@ -100,11 +112,7 @@ async function runLongForm(newer: string, library: string): Promise<void> {
       await untilStatus(active, new RegExp(`replaced: ${PROJECT} on .*\\n.*mycelium upgrade renew`))
     }),
   )
-  await survives('the renewal of the processes that run replaced files', async () => {
-    const active = await untilProtected()
-    note(await active.run('mycelium', 'upgrade', 'renew', '--accept', 'standby'))
-    await untilStatus(await untilProtected(), /^(?!.*replaced:)/s)
-  })
+  await renewProcesses()
   await survives('a reboot of the active machine', async () => {
     await (await untilProtected()).reboot()
     await untilProtected()
@@ -116,6 +124,31 @@ async function runLongForm(newer: string, library: string): Promise<void> {
     await untilStatus(await untilProtected(), /^verdict +All is well\. Any one machine may fail\./m)
   })
   await runShutdowns()
+}
+
+/** Lets apt update one machine after the other. */
+async function replacePackage(former: Package, next: Package): Promise<void> {
+  await survives(
+    `the update of the package from ${former.version} to ${next.version}`,
+    async () => {
+      for (const machine of machines) {
+        const version = async (): Promise<string> =>
+          (await ask<'status'>(machine, 'status', '--wait')).version
+        assert.equal(await version(), former.version)
+        await keepsGuest(() => install(machine, next.path))
+        assert.equal(await version(), next.version)
+      }
+    },
+  )
+}
+
+async function renewProcesses(): Promise<void> {
+  await survives('the renewal of the processes that run replaced files', async () => {
+    const active = await untilProtected()
+    await untilStatus(active, /replaced:/)
+    note(await active.run('mycelium', 'upgrade', 'renew', '--accept', 'standby'))
+    await untilStatus(await untilProtected(), /^(?!.*replaced:)/s)
+  })
 }
 
 /** Shuts both machines down as a UPS would. The project's rows are the lines of its page. */

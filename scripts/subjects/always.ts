@@ -27,7 +27,8 @@ export const ALWAYS: readonly Subject[] = [
       steps: [tap('test:stock')],
     },
     long: {
-      covers: 'a restart, a newer package, needrestart, reboots and `shutdown`, also on Debian 12',
+      covers: 'restarts, updates and `shutdown`, also on Debian 12, and an update from a release',
+      steps: [tap('test:stock'), tap('test:stock', '--release')],
     },
   },
   {
@@ -41,9 +42,9 @@ export const ALWAYS: readonly Subject[] = [
       steps: [tap('check:first-command')],
     },
     long: {
-      covers: "its native code compiled again, and `npm test` too, with Debian 12's own Node 18",
+      covers: 'that command and `npm test` on a bare Debian 12 with its own Node 18',
       needs: ['mmdebstrap'],
-      steps: [tap('check:first-command'), exitCode('new-machine', '--tests')],
+      steps: [exitCode('new-machine', '--tests')],
       isExclusive: true,
     },
   },
