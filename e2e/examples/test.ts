@@ -1,6 +1,7 @@
 /**
  * Publishes all packages to a registry on loopback, and uses them from there in projects outside
  * the checkout: the five main libraries, the demo, and the examples through kills. Prints TAP.
+ * The long form has more kills, and leaves the libraries and the demo to the short form.
  */
 import assert from 'node:assert/strict'
 import { execFile, execFileSync, spawn } from 'node:child_process'
@@ -24,15 +25,15 @@ import { promisify } from 'node:util'
 import { installNode, oldestNode } from '../../test-support/published/installed.ts'
 import { ARCHITECTURES, PREBUILDS } from '../../test-support/published/prebuilds.ts'
 import { published, SCOPE } from '../../test-support/published/tarballs.ts'
-import { shortOrLong } from '../../test-support/long-form.ts'
+import { IS_LONG_FORM, shortOrLong } from '../../test-support/long-form.ts'
 import { root } from '../../test-support/system.ts'
 import { EXAMPLES, EXAMPLES_DIRECTORY, runWithKills } from './projects.ts'
 import { startRegistry } from './registry.ts'
 
-const LIBRARIES = ['spores', 'consensus', 'ram', 'rhizomorph', 'storage']
+const LIBRARIES = shortOrLong(['spores', 'consensus', 'ram', 'rhizomorph', 'storage'], [])
 const EXAMPLE_LINES_MAX = 40
 const KILLS = shortOrLong(3, 20)
-const DEMO_OPTIONS = shortOrLong(['--kills', '1', '--seconds', '1'], [])
+const DEMO_OPTIONS = ['--kills', '1', '--seconds', '1']
 /** The time limit of one command. The demo may have to build its guest first. */
 const COMMAND_TIMEOUT_MS = 900_000
 const PUBLISH = join(root, 'scripts/publish.ts')
@@ -177,11 +178,13 @@ for (const name of LIBRARIES) {
   })
 }
 
-test(`npx ${SCOPE}node demo passes`, async () => {
-  const words = ['npx', '--yes', `${SCOPE}node`, 'demo', ...DEMO_OPTIONS, '-o', 'json']
-  const report: unknown = JSON.parse(await run(words, emptyProject('demo'), user))
-  assert.partialDeepStrictEqual(report, { ok: true, missing: 0, connectionSurvived: true })
-})
+if (!IS_LONG_FORM) {
+  test(`npx ${SCOPE}node demo passes`, async () => {
+    const words = ['npx', '--yes', `${SCOPE}node`, 'demo', ...DEMO_OPTIONS, '-o', 'json']
+    const report: unknown = JSON.parse(await run(words, emptyProject('demo'), user))
+    assert.partialDeepStrictEqual(report, { ok: true, missing: 0, connectionSurvived: true })
+  })
+}
 
 test('the examples are a ledger, a limiter, a memory and a scheduler', () => {
   assert.deepEqual(EXAMPLES, ['ledger', 'limiter', 'memory', 'scheduler'])

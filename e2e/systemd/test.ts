@@ -12,6 +12,7 @@ import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { prepareComposeProgram, prepareWireGuardProgram } from '../../packages/images/src/index.ts'
 import { installDebian } from '../../test-support/debian-disk.ts'
+import { IS_LONG_FORM } from '../../test-support/long-form.ts'
 import { root, runTool } from '../../test-support/system.ts'
 import { requireRoot, runIsolated } from '../stock/isolation.ts'
 import { downloadPackages, prepareRoot, writeBelow } from '../stock/root.ts'
@@ -28,6 +29,8 @@ const PARTS: Readonly<Record<string, string>> = {
   upgrade: 'systemd-upgrade.sh',
   released: 'systemd-released.sh',
 }
+/** The short form runs this part, so the long form does not. */
+const SHORT_PART = 'setup'
 /** These parts need AppArmor, the kernel's WireGuard, and a reset that loses unsynced writes. */
 const EMULATED_PARTS: readonly string[] = ['vm', 'reach', 'upgrade']
 /** The time limit of the guest. It only serves to end a hang. */
@@ -47,7 +50,9 @@ const cache = join(root, 'node_modules/.cache/systemd-guest')
 requireRoot('npm run systemd-guest')
 // The part `released` uses the built checkout that is named, or builds the latest release.
 const [wanted, namedCheckout] = process.argv.slice(2)
-const parts = Object.entries(PARTS).filter(([name]) => name === (wanted ?? name))
+const parts = Object.entries(PARTS).filter(([name]) =>
+  wanted === undefined ? !IS_LONG_FORM || name !== SHORT_PART : name === wanted,
+)
 if (parts.length === 0) {
   console.error(
     `usage: sudo npm run systemd-guest [-- ${Object.keys(PARTS).join(' | ')} [CHECKOUT]]`,
@@ -57,11 +62,9 @@ if (parts.length === 0) {
 for (const [index, [name, session]] of parts.entries()) {
   console.log(`# Subtest: ${name}`)
   const run = EMULATED_PARTS.includes(name) ? runEmulated : runOnStockMachine
-  if (!(await run(name, session))) {
-    console.log(`Bail out! the part ${name} failed`)
-    process.exit(1)
-  }
-  console.log(`ok ${index + 1} - ${name}`)
+  const isOk = await run(name, session)
+  console.log(`${isOk ? 'ok' : 'not ok'} ${index + 1} - ${name}`)
+  if (!isOk) process.exitCode = 1
 }
 console.log(`1..${parts.length}`)
 

@@ -1,11 +1,12 @@
 /**
  * Builds the arm64 prebuilds, and runs the C++ core's tests and the addon suites
  * (`packages/NAME/test/*.arm64.ts`, in Node for arm64) and the slot of a release under user-mode
- * emulation. Prints TAP.
+ * emulation. The long form runs only the slot, with its daemon. Prints TAP.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { globSync } from 'node:fs'
 import { join } from 'node:path'
+import { IS_LONG_FORM } from '../../test-support/long-form.ts'
 import { buildNativeTests } from '../../test-support/native-build.ts'
 import { missingTools, root } from '../../test-support/system.ts'
 import { nodeFolderFor } from '../package/targets.ts'
@@ -28,8 +29,20 @@ async function test(): Promise<void> {
     cwd: root,
     stdio: ['ignore', 2, 2],
   })
-  testCore(await buildNativeTests({ name: 'native-test-arm64', prefix, flags: ['-O1'] }))
   const node = join(nodeFolderFor('arm64'), 'bin/node')
+  if (!IS_LONG_FORM) {
+    testCore(await buildNativeTests({ name: 'native-test-arm64', prefix, flags: ['-O1'] }))
+    testAddons(node)
+  }
+  run(process.execPath, [
+    '--conditions=@mycelium/source',
+    '--test-reporter=tap',
+    'scripts/checks/arm64-slot-test.ts',
+    ...[node, emulator, ...libraries],
+  ])
+}
+
+function testAddons(node: string): void {
   // The emulator cannot start child processes, which rules out test isolation and vitest's forks.
   run(emulator, [
     ...libraries,
@@ -39,12 +52,6 @@ async function test(): Promise<void> {
     '--test-isolation=none',
     '--test-reporter=tap',
     ...globSync('{packages,components}/*/test/*.arm64.ts', { cwd: root }),
-  ])
-  run(process.execPath, [
-    '--conditions=@mycelium/source',
-    '--test-reporter=tap',
-    'scripts/checks/arm64-slot-test.ts',
-    ...[node, emulator, ...libraries],
   ])
 }
 

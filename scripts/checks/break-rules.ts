@@ -3,7 +3,7 @@
  * Prints TAP. All violations for one tool are applied together, and the tool runs once. Most are in
  * files of their own, so that they do not depend on the current sources.
  *
- * The short form leaves out the tools that take long because they read the whole repository.
+ * The long form has the tools that read the whole repository, and the short form the others.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import {
@@ -59,7 +59,7 @@ const SLOW_TOOLS = ['check:types', 'check:unused', 'check:publint', 'check:nativ
 
 let number = 0
 for (const [tool, list] of Object.entries(breakages)) {
-  if (!IS_LONG_FORM && SLOW_TOOLS.includes(tool)) continue
+  if (IS_LONG_FORM !== SLOW_TOOLS.includes(tool)) continue
   const originals = new Map<string, string | undefined>()
   for (const [, file, edit] of list) {
     const path = join(scratch, file)

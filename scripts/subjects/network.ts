@@ -185,7 +185,7 @@ export const NETWORK_SUBJECTS: readonly Subject[] = [
       covers: '`up`, `join` and `witness add` under systemd on stock Debian 12',
       steps: [tap('systemd-guest', 'setup')],
     },
-    long: { covers: 'all parts of e2e/systemd/test.ts', steps: [tap('systemd-guest')] },
+    long: { covers: 'the other parts of e2e/systemd/test.ts', steps: [tap('systemd-guest')] },
   },
   {
     name: 'tasks',

@@ -14,7 +14,7 @@ export const REPOSITORY_SUBJECTS: readonly Subject[] = [
       covers: 'publishing to Verdaccio, and the libraries, the demo and the examples from there',
       steps: [tap('check:examples')],
     },
-    long: { covers: 'the whole demo, and 20 kills of each example' },
+    long: { covers: '20 kills of each example' },
   },
   {
     name: 'models',
@@ -33,7 +33,7 @@ export const REPOSITORY_SUBJECTS: readonly Subject[] = [
     short: { covers: 'the C++ tests under ASan and UBSan', steps: [tap('check:native')] },
     long: {
       covers: 'the same tests in emulated arm64 guests, with pages of 4 and 16 KiB',
-      steps: [tap('check:native'), tap('arm64-guest'), tap('arm64-guest', '--flavor', 'arm64-16k')],
+      steps: [tap('arm64-guest'), tap('arm64-guest', '--flavor', 'arm64-16k')],
     },
   },
   {
@@ -70,7 +70,11 @@ export const REPOSITORY_SUBJECTS: readonly Subject[] = [
         tap('check:git'),
       ],
     },
-    long: { covers: 'lintian, and a daemon on emulated arm64', needs: ['lintian'] },
+    long: {
+      covers: 'lintian, and a daemon on emulated arm64',
+      needs: ['lintian'],
+      steps: [tap('check:arm64'), tap('check:package')],
+    },
   },
   {
     name: 'simulations',
@@ -120,6 +124,6 @@ export const REPOSITORY_SUBJECTS: readonly Subject[] = [
         tap('check:rules'),
       ],
     },
-    long: { covers: 'violations for the slow checks too' },
+    long: { covers: 'violations for the slow checks', steps: [tap('check:rules')] },
   },
 ]
