@@ -1,5 +1,5 @@
 /** Tests how `untilEnd` reacts to signals, closed output and the death of the parent process. */
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { text } from 'node:stream/consumers'
@@ -10,7 +10,7 @@ const program = fileURLToPath(new URL('programs/until-end.ts', import.meta.url))
 const node = [process.execPath, '--conditions=@mycelium/source', program] as const
 
 interface Run {
-  readonly child: ChildProcess
+  readonly child: ChildProcessWithoutNullStreams
   /** The pid of the program itself, rather than of a shell that wraps it. */
   readonly pid: number
   /** Resolves when the last process that holds standard error has closed it. */
@@ -18,7 +18,7 @@ interface Run {
 }
 
 async function start(command: string, args: readonly string[]): Promise<Run> {
-  const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] })
+  const child = spawn(command, args)
   const stderr = text(child.stderr)
   const [line] = (await once(child.stdout, 'data')) as [Buffer]
   const pid = Number(/^ready (\d+)/.exec(line.toString())?.[1])
@@ -31,7 +31,9 @@ describe('untilEnd', () => {
     async (signal) => {
       const { child, stderr } = await start(node[0], node.slice(1))
       child.kill(signal)
+      await once(child.stderr, 'readable')
       child.kill(signal)
+      child.stdin.end()
       const [exit] = await Promise.all([once(child, 'exit'), stderr])
       expect(exit).toEqual([0, null])
       expect(await stderr).toBe(`${signal}\n`)
@@ -40,7 +42,8 @@ describe('untilEnd', () => {
 
   it('exits when its output is closed, without an EPIPE error', async () => {
     const { child, stderr } = await start(node[0], node.slice(1))
-    child.stdout?.destroy()
+    child.stdin.end()
+    child.stdout.destroy()
     expect(await once(child, 'exit')).toEqual([0, null])
     expect(await stderr).toBe('output closed\n')
   })

@@ -37,14 +37,15 @@ it.skipIf(lack)(
       await native.stop()
     })
     const shell = (script: string) => native.run('busybox', 'sh', '-c', script)
-    const command = ['sh', '-c', 'until rm /end 2> /dev/null; do sleep 0.1; done']
-    const source = sourceOf({ web: { command, restart: 'always' }, other: {} })
+    const command = ['sh', '-c', 'until rm /signals/end 2> /dev/null; do sleep 0.1; done']
+    const volumes = [{ type: 'bind', source: '/srv', target: '/signals' }]
+    const source = sourceOf({ web: { command, volumes, restart: 'always' }, other: {} })
     await engine.apply({ ...source, archives: [await busyboxArchive()] }, { open })
     const inOther = (script: string) =>
       execute(engine, { service: 'other', command: ['sh', '-c', script] })
     await inOther(': > /dev/shm/kept')
     await shell(STALL_A_SHIM)
-    await execute(engine, { service: 'web', command: ['sh', '-c', '(sleep 1; : > /end) &'] })
+    await shell(': > /srv/end')
 
     const errors = () => shell('grep level=error /run/log || :')
     const stale = /task [0-9a-f]{64}: already exists/

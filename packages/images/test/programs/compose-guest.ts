@@ -64,7 +64,7 @@ async function firstBoot(): Promise<string | undefined> {
     collected.includes('-P FORWARD DROP') && collected.includes('-A FORWARD -j DOCKER-USER'),
   )
   // The engine may die before it responds.
-  await run(engine, 'sleep 3; killall -9 dockerd containerd').catch(() => {})
+  await outputOfExec(engine, container, 'killall -9 dockerd containerd').catch(() => {})
   await guest.line(/dockerd ended with exit code 137/, PATIENCE_MS)
   assert.match(await askUntilAnswered(engine, `${container}/json`), /"Running":true/)
   console.log('ok: a killed engine comes back, and its containers run on')

@@ -1,7 +1,8 @@
 /**
- * Waits for the shutdown signal, takes a moment to stop, and writes the cause to standard error.
+ * Waits for the shutdown signal, and writes its cause to standard error. It then takes until the
+ * end of its standard input to stop.
  */
-import { setTimeout as delay } from 'node:timers/promises'
+import { text } from 'node:stream/consumers'
 import { EndedError } from '../../../src/errors.ts'
 import { untilEnd } from '../../../src/cli/lifetime.ts'
 
@@ -15,6 +16,6 @@ if (!signal.aborted) {
   })
 }
 clearInterval(printing)
-await delay(100) // a second signal comes meanwhile
 const { reason } = signal as { reason: unknown }
 process.stderr.write(`${reason instanceof EndedError ? reason.endedBy : String(reason)}\n`)
+await text(process.stdin)

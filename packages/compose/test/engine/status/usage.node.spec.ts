@@ -133,11 +133,18 @@ describe.skipIf(lack)(`what a project uses${lack}`, { timeout: 300_000 }, () => 
   })
 
   it("counts restarts and names their reason, but not the owner's", async () => {
-    const script = 'echo >> /n; [ $$(wc -l < /n) -gt 3 ] && exec sleep 1d; tail /dev/zero'
+    // Each start waits for its signal, because the engine misses a kill before it sees it running.
+    const script = `: >> /n; count=$$(wc -l < /n); echo >> /n; [ $$count -ge 3 ] && exec sleep 1d
+      until [ -e /signals/after-$$count ]; do sleep 0.1; done; tail /dev/zero`
+    const volumes = [{ type: 'bind', source: '/srv', target: '/signals' }]
     const limits = { mem_limit: '16m', memswap_limit: '16m', restart: 'always' }
-    await apply({ image: 'app:2', command: ['sh', '-c', `sleep 0.5; ${script}`], ...limits })
-    for await (const [db] of engine.watch())
-      if (db?.state === 'running' && db.restarts?.count === 3) break
+    await apply({ image: 'app:2', command: ['sh', '-c', script], volumes, ...limits })
+    for await (const [db] of engine.watch()) {
+      if (db?.state !== 'running') continue
+      const count = db.restarts?.count ?? 0
+      if (count === 3) break
+      await native.run('touch', `/srv/after-${count}`)
+    }
     const [db] = await engine.services()
     expect(db).toMatchObject({
       restarts: { count: 3, reason: 'out-of-memory', exitCode: 137 },
