@@ -128,7 +128,7 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   const policies = { 'volumes.copies': '2', upgrades: 'quorum' }
   const extendContext = ({ members, trust }: NodeContext) => ({
     trust: { ...trust, policies: (): Record<string, string> => opened.workload.policies },
-    members: () => members().map((member) => ({ ...member, addresses })),
+    members: () => members().map((member) => ({ ...member, addresses, name: 'attic' })),
   })
   const opened = await openBackups({ nodes: ['full', 'light'], extendContext })
   const { one, two, time, workload, folder, passphraseFile, say, setUp, has } = opened
@@ -173,6 +173,7 @@ it('recovers a lost network once its machines are silent, and waits for room', a
   await attempt()
   expect(restored.get('identity.restore')).toMatchObject({ backup: btoa('the identity') })
   expect(restored.get('kv.restore')).toEqual({ backup: btoa('the state') })
+  expect(printed.join()).toContain('it is called attic, as the machine that made the backup')
   expect(printed).toContain('  zone: "cellar"')
   expect(printed.join()).toMatch(
     /shop loses all that was written since its backup of 2.*To lose no/,

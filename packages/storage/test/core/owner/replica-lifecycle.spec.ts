@@ -98,3 +98,38 @@ test('after a restore, a late replica is used and not set aside if the first one
   }
   expect({ isOpen, greetings }).toEqual({ isOpen: true, greetings: new Set(['disk']) })
 })
+
+test.for([
+  { firstDies: false, disk: 'old-disk' },
+  { firstDies: true, disk: 'disk' },
+])('a replica that is due to be set aside stays if it becomes the last: %o', (one) => {
+  const copies = [self, away].map((node) => ({ ...copy, node, state: 'in-sync' as const }))
+  const record = { ...volume, copies }
+  const owner = new Owner({ ...sizes, self, epoch: 1n, record, slowMs, away: [away] }, 0)
+  const welcome = { ...REPLIES.hello, mayBeAhead: true } as Reply
+  const sessions = new Map<NodeId, number>()
+  const inputs: OwnerInput[] = [{ type: 'begin', id: 1, operation: { type: 'open' } }]
+  const late: OwnerInput[] = []
+  const greetings: string[] = []
+  let isDead = false
+  for (let now = 0; greetings.length < 2 && now < 20 * slowMs;) {
+    const input = inputs.shift() ?? { type: 'tick' }
+    if (input.type === 'tick') now = owner.nextDeadline()
+    for (const effect of owner.step(input, now)) {
+      if (effect.type === 'connect') sessions.set(effect.node, effect.session)
+      if (effect.type === 'record') inputs.push({ type: 'recorded' })
+      if (effect.type === 'answer') inputs.push(...late.splice(0))
+      if (effect.type === 'disconnect' && one.firstDies && !isDead) {
+        isDead = true
+        inputs.push({ type: 'lost', session: sessions.get(self)! })
+      }
+      if (effect.type !== 'send') continue
+      const { session, id, request } = effect
+      const reply = request.type === 'hello' ? welcome : (REPLIES[request.type] ?? DONE)
+      const isLate = session === sessions.get(away)
+      if (isLate && request.type === 'hello') greetings.push(request.disk)
+      if (isLate || !isDead) (isLate ? late : inputs).push({ type: 'reply', session, id, reply })
+    }
+  }
+  expect(greetings).toEqual(['disk', one.disk])
+})
