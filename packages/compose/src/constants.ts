@@ -1,4 +1,4 @@
-/** The values that schemas accept. Every command loads them, so they are apart from the logic. */
+/** The values that schemas and command lines need. Every command loads them, without any logic. */
 
 /** The conditions of a service, worst first. `done` means that it exited successfully by itself. */
 export const CONDITIONS = [
@@ -62,3 +62,9 @@ export const RESPONSE_BYTES_MAX = 2_097_152
 export const DAYS = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'] as const
 /** What an update can renew. */
 export const UPDATED_PARTS = ['images', 'system'] as const
+
+/**
+ * How long the daemon may send no heartbeat during a deploy, or while its log is read. Both wait
+ * for a guest whose boot can starve the daemon, and giving up would abort a deploy.
+ */
+export const DEPLOY_SILENCE_MS_MAX = 120_000

@@ -2,6 +2,7 @@
 import type { OptionsOf, Paths } from '@mycelium/component'
 import { type Caller, converse } from '@mycelium/component/conversation'
 import type { AbortOptions } from '@mycelium/interface'
+import { DEPLOY_SILENCE_MS_MAX } from '../constants.ts'
 import type { OpenContent, ProjectSource } from '../core/model/project-source.ts'
 import type { Commands, ProjectSettings, Result } from './commands.ts'
 import { ContentServer } from './content-server.ts'
@@ -22,12 +23,6 @@ export interface Deployment {
   /** True if the user confirms the plan, which a change to `survive: 'restart'` needs. */
   readonly isConfirmed?: boolean
 }
-
-/**
- * How long the daemon may send no heartbeat during a deploy. A booting guest can starve it, and
- * giving up would abort the deploy.
- */
-const DEPLOY_SILENCE_MS_MAX = 120_000
 
 /** Runs a streaming command in the daemon, and rejects with its error if it fails. */
 export async function callProject<

@@ -7,6 +7,7 @@ import {
   yesOption,
 } from '@mycelium/component/cli'
 import type { Command } from 'commander'
+import { DEPLOY_SILENCE_MS_MAX } from '../../constants.ts'
 import { PATH_FORMS } from '../../core/data/path-forms.ts'
 import { PROJECT_COMMANDS } from '../commands.ts'
 
@@ -66,6 +67,7 @@ export const addDataCommands: AddCommand = (program, act) => {
   addPlain('project.deploy-log', {
     description: "Print the output of a project's last deploy",
     arguments: { name: PROJECT },
+    silenceMs: () => DEPLOY_SILENCE_MS_MAX,
     lines: ({ lines }, _, { name }) =>
       lines.length > 0 ? lines : [`No output of a deploy of ${name} is kept.`],
   })
