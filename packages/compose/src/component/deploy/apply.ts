@@ -16,7 +16,7 @@ import type { ProjectRecord } from '../store.ts'
 import type { Change } from './change.ts'
 import { type Deployment, publishPorts, recordFieldsOf } from './deployment.ts'
 import { asResumed, failureEvent } from './events.ts'
-import { rollBack } from './rollback.ts'
+import { rollBackBy, rollbackEntryOf } from './rollback.ts'
 import { isRecentSnapshot, retireUndoPoint } from './undo-point.ts'
 
 /** All that a deploy needs besides its files. It has secrets, so only the guest keeps it. */
@@ -33,6 +33,16 @@ export interface Order {
 /** The journal has this digest, since a project's admin must not publish by editing an order. */
 export const sealOf = ({ id, deployment, isPublished }: Order): string =>
   digest([id, deployment, isPublished])
+
+/** Returns the order that the guest has for a deploy, unless it lacks the journal's seal. */
+export async function readOrder(change: Change, call: Call): Promise<Order | undefined> {
+  const { seal } = change.entry
+  if (seal === undefined) return undefined
+  const stored = await change.withEngine(call, (engine) => engine.readDocument('order', call))
+  // SAFETY: the seal covers all that reaches beyond the guest.
+  const order = stored as Order | undefined
+  return order && sealOf(order) === seal ? order : undefined
+}
 
 /** Applies a deploy: it replaces the services, and then publishes their ports and names. */
 export async function applyOrder(
@@ -100,7 +110,8 @@ export async function withPulls<Result>(
 }
 
 function completeApplying(change: Change, fields: Partial<ProjectRecord>, call: Call) {
-  const hasReplaced = fields.previous !== undefined || undefined
+  // An earlier attempt may have retired the undo point.
+  const hasReplaced = fields.previous !== undefined || change.entry.hasReplaced
   return change.complete('applying', call, fields, { hasReplaced })
 }
 
@@ -137,9 +148,12 @@ async function withFailureAction<Result>(
     return outcome.value
   }
   const why = failures.join('; ')
-  await change.fail('degraded', call, { hasFailedChange: true })
+  const entry = await rollbackEntryOf(context, change.record, snapshot, call)
+  // One write ends the change and begins the rollback, so that there is always one to resume.
+  const underway = { ...entry, isFailureAction: true }
+  await change.fail('degraded', call, { underway, hasFailedChange: true })
   call.onProgress(`rolling back, as failure_action asks: ${why}`)
-  const failed = await rollBack(context, name, snapshot, call)
+  const failed = await rollBackBy(context, change.record, underway, call)
   await describeSettled(context, await change.reload(call), call)
   throw new NotReadyError(
     `the new version of ${name} has failed, and its file, images and data were rolled back: ${why}`,

@@ -83,12 +83,12 @@ export class Change {
     state: State,
     options: AbortOptions,
     fields: Fields = {},
-    noted: Pick<JournalEntry, 'seal' | 'hasReplaced'> = {},
+    noted: Pick<JournalEntry, 'seal' | 'former' | 'hasReplaced'> = {},
   ): Promise<void> {
     const next = NEXT_STATE[state]
     if (next === 'ended') await this.#succeed(options, { hasFailedChange: undefined })
     else if (next === 'publishing') {
-      // The rollback gets its event now, so the publishing has an entry of its own.
+      // A rollback or a revert gets its event now, so the publishing has an entry of its own.
       const entry = { id: randomUUID(), kind: 'publish', details: this.entry.details } as const
       await this.#succeed(options, { underway: entry, hasFailedChange: undefined })
       this.entry = entry

@@ -23,10 +23,10 @@ import { ProjectNetworks } from '../private-networks/membership.ts'
 import { isOutage, withProjectLock } from '../project-lock.ts'
 import type { Following, GitOrigin } from '../schemas/git.ts'
 import type { ProjectRecord } from '../store.ts'
-import { applyOrder, type Order, sealOf, verifyServices } from './apply.ts'
+import { applyOrder, type Order, readOrder, sealOf, verifyServices } from './apply.ts'
 import { awaitPorts } from './await-ports.ts'
 import { Change } from './change.ts'
-import { type Deployment, publishPorts } from './deployment.ts'
+import { type Deployment, publishPorts, readDeployment } from './deployment.ts'
 import { handlingErrors } from './failure.ts'
 import { setFollowing } from './following.ts'
 import { keepingLog } from './log.ts'
@@ -85,6 +85,7 @@ export async function deployOnce(
 
   const runStates = async (call: Call): Promise<Deployed> => {
     // Preparing. It ends with an order on the guest's disk, from which any full node can go on.
+    const former = plan.vm && (await formerOf(context, before, call))
     await change.write((now) => resourcesOf(input, plan, now), call)
     await closeSite(context, { record: change.record, lan: plan.lan }, input.source.https, call)
     await prepareGuest(change, plan, input.wishes, call)
@@ -93,10 +94,13 @@ export async function deployOnce(
     const source = await sourceWithAddress(change, joined.input, plan, call)
     const bridge = await moveBridge(change, source, call)
     const publication = publicationOf(input, plan, { git, networks: joined.attachments })
-    const order = { ...publication, id: change.entry.id, source }
+    // A further attempt keeps what is sealed, so that the order and the journal always agree.
+    const sealed = (await readOrder(change, call)) ?? { ...publication, id: change.entry.id }
+    const order = { ...sealed, source }
     await change.withEngine(call, (engine) => engine.saveDocument('order', order, call))
     call.waitFor(SHARED_STATE)
-    await change.complete('preparing', call, { stage: 'deploying' }, { seal: sealOf(order) })
+    const noted = { seal: sealOf(order), former }
+    await change.complete('preparing', call, { stage: 'deploying' }, noted)
 
     // Applying and verifying. A node that resumes the deploy calls the same two functions.
     const { changes, conflicts } = await applyOrder(change, order, open, call)
@@ -107,6 +111,12 @@ export async function deployOnce(
     }
   }
   return await keepingLog(change, given, (call) => handlingErrors(change, call, runStates))
+}
+
+/** Returns the project's last complete deployment, unless a failed deploy has replaced that. */
+async function formerOf(context: Context, record: ProjectRecord, call: Call): Promise<unknown> {
+  const { stage, underway } = record
+  return stage === 'deployed' ? await readDeployment(context, record, call) : underway?.former
 }
 
 /** Returns the fields that record which shares, serial devices and web ports the project uses. */

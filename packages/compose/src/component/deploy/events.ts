@@ -34,7 +34,7 @@ export function failureEvent(name: string, change: JournalEntry, failure: Failur
   return { type, isTrouble: true, message: `The ${noun} of ${name}${fromOf(change)} ${what}.` }
 }
 
-/** Returns undefined for the publishing after a rollback, which has had its event. */
+/** Returns undefined for the publishing after a rollback or a revert, which has had its event. */
 export function successEvent(name: string, change: JournalEntry): Ending | undefined {
   const { kind, to, isToNewer, isRestored, isText } = change
   const said = (type: string, what: string): Ending => ({

@@ -8,7 +8,7 @@ import { findVm, isGuestOf, newVmOf } from '../guest/vm.ts'
 import { ProjectNetworks } from '../private-networks/membership.ts'
 import { createRecord } from '../project-ca.ts'
 import type { ProjectRecord } from '../store.ts'
-import { recordFieldsOf, parseDeployment, parseDetails } from './deployment.ts'
+import { parseDetails, recordFieldsOf } from './deployment.ts'
 import { remove } from './remove.ts'
 
 const CLEANUP_MS_MAX = 60_000
@@ -56,14 +56,14 @@ export async function createFrom(
     await remove(context, { name, volumes: true }, cleanup).catch(() => {})
     throw error
   }
-  const details = parseDeployment(given)
+  const details = parseDetails(given)
   const deployment = details ?? { stage: 'deployed', ports: [] }
   if (!vm.isIsolated) await new ProjectNetworks(context, record).returnTo(deployment.networks, call)
-  // A clone must not make its original look like a renamed copy.
-  const own = vm.isIsolated && { shape: undefined }
+  // A clone must not make its original look like a renamed copy, and its revert publishes no ports.
+  const own = vm.isIsolated ? { shape: undefined } : { previous: details?.previous }
   const publishing = { id: randomUUID(), kind: 'publish', details, isRestored: true } as const
   const underway = details && !vm.isIsolated ? publishing : undefined
-  const schedule = vm.isIsolated ? undefined : parseDetails(given)?.schedule
+  const schedule = vm.isIsolated ? undefined : details?.schedule
   const fields = {
     ...recordFieldsOf(deployment),
     ...own,

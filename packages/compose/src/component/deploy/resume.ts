@@ -9,12 +9,14 @@ import type { ProjectView } from '../commands.ts'
 import type { Context } from '../context.ts'
 import { awaitBoot } from '../guest/await-boot.ts'
 import { findGuest } from '../guest/vm.ts'
-import { applyOrder, applyUpdate, type Order, sealOf, verifyServices } from './apply.ts'
+import { applyOrder, applyUpdate, readOrder, verifyServices } from './apply.ts'
 import { Change } from './change.ts'
+import { readDetails } from './deployment.ts'
 import { errorKindOf, giveUp, handleError } from './failure.ts'
 import { keepingLog } from './log.ts'
-import { applyRevert, publishAndEnd } from './rollback.ts'
+import { applyRevert, publishAndEnd, rollBackDisk } from './rollback.ts'
 import { type ResumeStep, stepOnResume } from './states.ts'
+import { isRecentSnapshot } from './undo-point.ts'
 
 const RETRY_MS = 5_000
 
@@ -28,7 +30,7 @@ export async function resumeChange(context: Context, name: string, call: Call): 
   if (step === 'wait') return
   const change = new Change(context, record, entry, true)
   await runStep(change, step, call).catch((error: unknown) => handleError(change, error, call))
-  // A rollback leaves an entry for its publishing, and an undone deploy one for its revert.
+  // A rollback or a revert leaves an entry for its publishing, and an undone deploy for its revert.
   const { underway: next = entry } = await change.reload(call)
   if (next.id !== entry.id) await resumeChange(context, name, call)
 }
@@ -47,8 +49,7 @@ async function runStep(
       // After a power failure, services look failed until the boot has started them.
       return await verifyAfter(change, call, (own) => awaitBoot(change.context, change.record, own))
     case 'check-rollback':
-      if (await change.hasRolledBack(call)) return await change.complete('rolling-back', call)
-      return await change.fail('dropped', call)
+      return await checkRollback(change, call)
     case 'revert':
       return await retryOnce(change, call, applyRevert)
     case 'publish-after-boot':
@@ -57,6 +58,17 @@ async function runStep(
     case 'publish':
       return await retryOnce(change, call, publishAndEnd)
   }
+}
+
+/** Of the rollbacks that have not reached the guest, only a recent `failure_action` goes on. */
+async function checkRollback(change: Change, call: Call): Promise<void> {
+  const { context, record, entry, name } = change
+  if (!(await change.hasRolledBack(call))) {
+    if (!entry.isFailureAction || !(await isRecentSnapshot(context, name, entry.to?.name, call)))
+      return await change.fail('dropped', call)
+    await rollBackDisk(change, await readDetails(context, record, call), call)
+  }
+  await change.complete('rolling-back', call)
 }
 
 /** Runs the rest of a deploy or an update. A deploy stores its output, as its command would. */
@@ -99,17 +111,15 @@ async function applyAgain(change: Change, call: Call): Promise<unknown> {
   if (change.entry.kind === 'update') return await applyUpdate(change, call)
   // An earlier release, which knows no journal, has deployed since and has left the entry.
   if (change.record.stage === 'deployed') return undefined
-  const stored = await change.withEngine(call, (engine) => engine.readDocument('order', call))
-  // SAFETY: the seal covers all that reaches beyond the guest.
-  const order = stored as Order | undefined
-  if (!order || sealOf(order) !== change.entry.seal)
+  const order = await readOrder(change, call)
+  if (order === undefined)
     throw new ComposeFailedError('the guest has lost the order of the deploy')
   return await applyOrder(change, order, openLost, call)
 }
 
 /**
- * Finishes an interrupted rollback or restore, before a change that takes the published ports and
- * names as given. It needs the project's lock.
+ * Finishes an interrupted rollback, or the publishing after a revert or a restore, before a change
+ * that takes the published ports and names as given. It needs the project's lock.
  */
 export async function finishPublishing(context: Context, name: string, call: Call): Promise<void> {
   const isDue = async (): Promise<boolean> => {

@@ -5,7 +5,7 @@
  * under the project's lock, and keeps an entry in the project's record: `underway`, its journal.
  *
  *     deploy.ts, update.ts   preparing -> applying -> verifying -> ended
- *     rollback.ts            rolling-back -> publishing -> ended, or reverting -> ended
+ *     rollback.ts            rolling-back or reverting -> publishing -> ended
  *     restore.ts             publishing -> ended
  *
  * A command goes through these states in a straight line. If it is interrupted, its entry stays,
@@ -26,7 +26,7 @@ export type State =
   | 'verifying'
   /** The guest's hosts return its disk to a snapshot. */
   | 'rolling-back'
-  /** The engine returns to its previous version, whose ports and names are then published. */
+  /** The engine returns to its previous version. */
   | 'reverting'
   /** The disk is in place, and the record, the ports and the names are made to match it. */
   | 'publishing'
@@ -55,7 +55,7 @@ export const NEXT_STATE = {
   applying: 'verifying',
   verifying: 'ended',
   'rolling-back': 'publishing',
-  reverting: 'ended',
+  reverting: 'publishing',
   publishing: 'ended',
 } as const satisfies Record<State, State | 'ended'>
 

@@ -271,7 +271,7 @@ function notesOf(
   if (record.isFilling) return ['It is being cloned or restored. If that has ended, repeat it.']
   if (vm?.convertsTo) {
     const when = vm.survive === 'restart' ? `, once ${vm.hosts[0]} with its volumes is up` : ''
-    return [`If its deploy was interrupted, it soon boots as it was before${when}.`]
+    return [`If its deploy was interrupted, it soon boots in its former mode${when}.`]
   }
   const notes = Object.entries(conditions ?? {})
     .filter(([, condition]) => isTroubled(condition) && condition !== 'waiting')

@@ -63,8 +63,9 @@ export function hasJustChanged({ clock }: Context, { ending }: ProjectRecord): b
 }
 
 export function isInFirstDeploy({ stage, underway, pending, previous }: ProjectRecord): boolean {
-  const isDeploying = stage === 'new' || stage === 'deploying' || underway?.kind === 'deploy'
-  return isDeploying && (pending ?? previous) === undefined
+  const isVerifying = underway?.kind === 'deploy' && underway.step === 'applied'
+  const isDeploying = stage === 'new' || stage === 'deploying' || isVerifying
+  return isDeploying && (pending ?? previous ?? underway?.former) === undefined
 }
 
 /** What `ps` and the verdict say if {@link isBeingCreated}. */

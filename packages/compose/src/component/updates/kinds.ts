@@ -7,7 +7,7 @@ import type { Context } from '../context.ts'
 import { Change } from '../deploy/change.ts'
 import { returnToDeployment } from '../deploy/deployment.ts'
 import { saveLog } from '../deploy/log.ts'
-import { applyRevert, revert } from '../deploy/rollback.ts'
+import { applyRevert, publishAndEnd, revert } from '../deploy/rollback.ts'
 import { lastGoodOf, retireUndoPoint, saveUndoPoint } from '../deploy/undo-point.ts'
 import { awaitBoot } from '../guest/await-boot.ts'
 import { withEngineRetries } from '../guest/engine-access.ts'
@@ -84,8 +84,11 @@ async function revertToFormer(run: GuardedRun, call: Call): Promise<void> {
   const { context, record, change } = run
   const { underway, previous } = record
   await awaitBoot(context, record, call)
-  if (underway?.kind === 'revert') await applyRevert(new Change(context, record, underway), call)
-  else if ((await fingerprint(run, call)).revertTarget === change.baseline?.former)
+  if (underway?.kind === 'revert' || underway?.kind === 'publish') {
+    const begun = new Change(context, record, underway)
+    if (underway.kind === 'revert') await applyRevert(begun, call)
+    await publishAndEnd(begun, call)
+  } else if ((await fingerprint(run, call)).revertTarget === change.baseline?.former)
     await revert(context, record.name, call)
   else {
     const before = lastGoodOf(record)

@@ -2,55 +2,15 @@
 import { ConflictError } from '@mycelium/component'
 import { describe, expect, it } from 'vitest'
 import { ProjectStore } from '../../../src/component/store.ts'
-import type { ProjectSource } from '../../../src/core/model/project-source.ts'
-import { contentOf, sourceOf } from '../../engine/engine-kit.ts'
+import { contentOf } from '../../engine/engine-kit.ts'
 import { deployed, name, ProjectsKit, useSharedState } from '../projects-kit.ts'
+import { dieBefore, dieInCompose, reconciled, stateOf, version } from './changes-kit.ts'
 
 useSharedState()
 
 const RESUMED = ' The network finished that after an interruption.'
 const KEEP_DATA = 'mycelium rollback shop --keep-data'
 const ROLLED_BACK = /^snapshot\.rollback: .* to deploy-1, with its data\. All .* since 20.* UTC was/
-
-/** Returns a project with the image `web:NUMBER` and the port 80 + NUMBER. */
-function version(number: number, rest: Partial<ProjectSource> = {}): ProjectSource {
-  const ports = [{ service: 'web', port: 80 + number, protocol: 'tcp' }] as const
-  const originals = [{ path: 'compose.yaml', text: `# version ${number}\n` }]
-  return sourceOf({ web: { image: `web:${number}` } }, { ports, originals, ...rest })
-}
-
-/** Returns the image and the state of the service, the published ports and the data. */
-function stateOf({ engine, lan }: ProjectsKit): string {
-  const { Image, State } = engine.containers.get('web')!
-  const ports = lan.vms[0]?.ports.map((port) => /\b8\d\b/.exec(port)?.[0]).join()
-  return `${Image} ${State.Status} ${ports} ${engine.data}`.trim()
-}
-
-/** Kills the command when it has replaced the service, and has not yet started it. */
-function dieInCompose(kit: ProjectsKit): void {
-  kit.engine.onCompose = (words) => {
-    if (words.includes('--no-start')) return undefined
-    kit.engine.onCompose = () => undefined
-    kit.killCommands()
-    return 'killed'
-  }
-}
-
-function dieBefore(kit: ProjectsKit, command: keyof ProjectsKit['before']): void {
-  kit.before[command] = () => {
-    delete kit.before[command]
-    kit.killCommands()
-    throw new Error('killed')
-  }
-}
-
-/** Lets the reconciler run until nothing is under way, and returns the events since `count`. */
-async function reconciled(kit: ProjectsKit, count = kit.events.size): Promise<string[]> {
-  await kit.component.start?.({ signal: new AbortController().signal })
-  const records = new ProjectStore(kit.deps)
-  await kit.until(async () => expect((await records.get(name, {})).underway).toBeUndefined())
-  return [...kit.events.values()].slice(count)
-}
 
 const verdictOf = async (kit: ProjectsKit): Promise<string | undefined> =>
   (await kit.component.survey?.({ signal: new AbortController().signal }))?.[0]?.message
@@ -195,7 +155,8 @@ describe('an interrupted rollback', () => {
     if (when === 'in Compose') dieInCompose(kit)
     else dieBefore(kit, 'house.publish')
     await expect(kit.disks.revert(name, kit.options)).rejects.toThrow('killed')
-    expect(await reconciled(kit)).toEqual([expect.stringContaining(`keeping its data.${RESUMED}`)])
+    const end = when === 'in Compose' ? RESUMED : ''
+    expect(await reconciled(kit, 2)).toEqual([expect.stringMatching(`keeping its data.${end}$`)])
     expect(stateOf(kit)).toBe('web:1#0 running 81 new')
   })
 })

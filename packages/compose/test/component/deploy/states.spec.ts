@@ -30,7 +30,7 @@ it.each([
   ['deploy', 'preparing applying verifying'],
   ['update', 'preparing applying verifying'],
   ['rollback', 'rolling-back publishing'],
-  ['revert', 'reverting'],
+  ['revert', 'reverting publishing'],
   ['publish', 'publishing'],
 ] as const)('leads a %s through %s to its end', (kind, expected) => {
   const pathFrom = (state: State | 'ended'): State[] =>
