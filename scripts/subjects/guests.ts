@@ -275,7 +275,9 @@ export const GUEST_SUBJECTS: readonly Subject[] = [
     needs: ['root', 'qemu', 'registry'],
     tests: ['packages/compose/test/component/updates/*.node.spec.ts'],
     short: { covers: 'checks, scheduled updates and power failures in them, with a fake engine' },
-    long: { covers: 'good and bad images and systems in a real guest, beside PostgreSQL' },
+    long: {
+      covers: 'good and bad images and systems in a real guest, and a power cut in each step',
+    },
   },
   {
     name: 'vms',

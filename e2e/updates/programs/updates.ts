@@ -4,9 +4,10 @@
  * Publishes images of `web` in a registry on the test LAN, which has no route out, and lets the
  * network update a real guest. PostgreSQL runs beside it, and takes rows all the time.
  *
- * Version 2 is good. Version 3 is unhealthy, and both machines lose power while it runs. Version 4
- * also migrates the data so that no other version can read it. The project then takes a good
- * system, and returns from one that cannot boot.
+ * Versions 1 and 4 are good, and the others are unhealthy. Versions 3 and 5 also migrate the data
+ * so that no other version can read it. Both machines lose power once in each step that the updates
+ * to 2 and 3 go through. The project then takes a good system, and returns from one that cannot
+ * boot.
  */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -18,16 +19,18 @@ import { startLocalRegistry } from '@mycelium/compose/testing'
 import { DrillLan, SHOP } from '@mycelium/drills/testing'
 import { prepareContainerArchive } from '@mycelium/images'
 import { pushArchive } from '../../support/push-archive.ts'
+import { note } from '../../support/steps.ts'
 import { useFakeDebian } from '../fake-debian.ts'
+import { usePowerCuts } from '../power-cuts.ts'
 
 const [bundle = '', folder = ''] = process.argv.slice(2)
 process.argv[1] = bundle
 const WAIT_MS_MAX = 1_200_000
-const note = (line: string): void => console.log(`${Math.round(process.uptime())} s: ${line}`)
 
 const busybox = await prepareContainerArchive('busybox')
 const postgres = await prepareContainerArchive('postgres')
 const publishSystem = await useFakeDebian(folder)
+const cutPower = await usePowerCuts(folder)
 const lan = await DrillLan.form({ folder, signal: new AbortController().signal, note }, 3)
 const [one, other] = lan.nodes
 
@@ -62,7 +65,7 @@ async function view(): Promise<ProjectView> {
 }
 
 async function updateEvents(): Promise<string[]> {
-  const { events } = await one.command('events.list', { subject: SHOP })
+  const { events } = await one.command('events.list', { subject: SHOP, limit: 1_000 })
   return events.map(({ message }) => message).filter((line) => /update of|was updated/.test(line))
 }
 
@@ -95,9 +98,30 @@ async function schedule(hours: number, ...options: string[]): Promise<void> {
   await mycelium('update', SHOP, '--schedule', window, '--time-zone', 'UTC', ...options)
 }
 
+/** Returns a function that says whether `web` has a container that it had not at the first call. */
+function watchReplacement(): () => Promise<boolean> {
+  let first: string | undefined
+  return async () => {
+    const { services } = await view()
+    const ids = services.flatMap(({ name, containerId }) => (name === 'web' && containerId) || [])
+    first ??= ids[0]
+    return ids.some((id) => id !== first)
+  }
+}
+
+/** Lets both machines lose power in a step, and switches them on again. */
+async function failIn(step: string, isMidway?: () => Promise<boolean>): Promise<void> {
+  let isCut = false
+  const cut = cutPower(lan.nodes, step, isMidway).finally(() => (isCut = true))
+  await until(`a power failure in the step ${step}`, async () => isCut)
+  note(await cut)
+  await Promise.all(lan.nodes.map((node) => node.restorePower()))
+}
+
 /** Waits until the history has this many updates, and returns the last. */
 async function outcome(count: number): Promise<string> {
   await until(`outcome ${count}`, async () => (await updateEvents()).length >= count)
+  await until('PostgreSQL answers', () => sql('select 1').then(() => true))
   const events = await updateEvents()
   note(events.join('\n'))
   assert.equal(events.length, count)
@@ -110,73 +134,100 @@ async function outcome(count: number): Promise<string> {
   return events.at(-1)!
 }
 
-const COMPOSE = `services:
+const composeWith = (updateConfig: string): string => `services:
   web:
     image: ${registry.host}/web
     entrypoint: [sh, -c]
-    command: ['[ $$VERSION != 4 ] || touch /data/migrated; echo runs $$VERSION; exec httpd -f']
+    command:
+      - 'case $$VERSION in 3|5) touch /data/migrated; esac; echo runs $$VERSION; exec httpd -f'
     stop_signal: SIGKILL
     ports: ['80:80']
     volumes: ['web:/data']
     healthcheck:
-      test: [CMD-SHELL, '[ $$VERSION -lt 3 ] && [ ! -e /data/migrated ]']
+      test: [CMD-SHELL, 'case $$VERSION in 1|4) [ ! -e /data/migrated ];; *) false; esac']
       interval: 10s
+      timeout: 5m
       retries: 1
+    deploy: { update_config: { ${updateConfig} } }
   db:
     image: ${postgres.tag}
     environment: { POSTGRES_PASSWORD: only-for-this-test }
     volumes: ['db:/var/lib/postgresql']
 volumes: { web: {}, db: {} }
 `
-mkdirSync(join(folder, SHOP))
-writeFileSync(join(folder, SHOP, 'compose.yaml'), COMPOSE)
-await publish(1)
-const options = [
-  '--archive',
-  postgres.archivePath,
-  '--insecure-registry',
-  registry.host,
-  '--cpus',
-  '1',
-]
-await mycelium('deploy', join(folder, SHOP), ...options, '--survive', 'disk')
+
+/** Deploys version 1. */
+async function deploy(updateConfig = ''): Promise<void> {
+  mkdirSync(join(folder, SHOP), { recursive: true })
+  writeFileSync(join(folder, SHOP, 'compose.yaml'), composeWith(updateConfig))
+  await publish(1)
+  const images = ['--archive', postgres.archivePath, '--insecure-registry', registry.host]
+  await mycelium('deploy', join(folder, SHOP), ...images, '--cpus', '1', '--survive', 'disk')
+  await untilRunning()
+}
+
+/** An update begins only while nothing is wrong, and is otherwise put off for 15 minutes. */
+async function untilRunning(): Promise<void> {
+  await until('the project runs', async () => (await view()).state === 'running')
+  await lan.waitProtected(SHOP)
+}
+
+await deploy('failure_action: rollback')
 await until('the table', () => sql('create table if not exists rows (n int)').then(() => true))
-const database = (await view()).services.find(({ name }) => name === 'db')?.containerId
 const CHECK = ['update', SHOP, '--check', '--only', 'images']
-assert.match(await mycelium(...CHECK), /Everything is up to date/)
 
 await publish(2)
+await schedule(-1)
+await failIn('snapshot')
+await failIn('apply', watchReplacement())
+await failIn('judge')
+await failIn('return', watchReplacement())
+await failIn('judge-return')
+assert.match(await outcome(1), /has failed: web .* runs its former version again, with all data/)
+assert.equal(await running(), '1')
+assert.match(await mycelium('data', 'deploy-log', SHOP), /web \| runs 2/)
+await mycelium(...CHECK)
+assert.match(await mycelium('ps'), /newer images of web \(which has failed\)/)
+
+await untilRunning()
+const keptCount = rows.length
+await publish(3)
+await schedule(-1)
+await failIn('roll-back', async () => (await view()).vm?.isRollingBack === true)
+await failIn('judge-rollback')
+// The rollback has dropped rows. A second one would drop those that follow too.
+rows.length = keptCount
+await failIn('report')
+assert.match(await outcome(2), /has failed: web .* was dropped. It runs its former version again/)
+await untilRunning()
+assert.equal(await running(), '1')
+const snapshots = await mycelium('snapshot', 'list', SHOP, '-o', 'json')
+assert.equal(snapshots.match(/"reason": ?"rollback"/g)?.length, 1)
+
+await deploy()
+const database = (await view()).services.find(({ name }) => name === 'db')?.containerId
+assert.match(await mycelium(...CHECK), /Everything is up to date/)
 await schedule(3)
+await publish(4)
 assert.match(await mycelium(...CHECK), /newer images of web/)
 assert.match(await mycelium('ps'), /updates: images daily[^]*newer images of web. To do: wait/)
 assert.equal(await running(), '1')
 await schedule(-1)
-assert.match(await outcome(1), /shop was updated to newer images of web/)
-assert.equal(await running(), '2')
+assert.match(await outcome(3), /shop was updated to newer images of web/)
+assert.equal(await running(), '4')
 assert.equal((await view()).services.find(({ name }) => name === 'db')?.containerId, database)
 assert.doesNotMatch(await mycelium('ps'), /can be updated/)
 
-await publish(3)
+await publish(5)
 await schedule(-1)
-await until('version 3 runs', async () => (await running()) === '3')
-await Promise.all(lan.nodes.map((node) => node.pullPlug()))
-await Promise.all(lan.nodes.map((node) => node.restorePower()))
-assert.match(await outcome(2), /has failed: web .* runs its former version again, with all data/)
-assert.equal(await running(), '2')
-assert.match(await mycelium('data', 'deploy-log', SHOP), /web \| runs 3/)
-await mycelium(...CHECK)
-assert.match(await mycelium('ps'), /newer images of web \(which has failed\)/)
-
-await publish(4)
-await schedule(-1)
-assert.match(await outcome(3), /Its former version is back, but fails too/)
+assert.match(await outcome(4), /Its former version is back, but fails too/)
 const { findings } = await other.command('overview.show', {})
 const { severity, fix = '' } = findings.find(({ key }) => key === `update-stuck/${SHOP}`) ?? {}
 assert.equal(severity, 'critical')
 const [, rollback = ''] = /mycelium (rollback .*) \(this drops all .* since/.exec(fix) ?? []
 await mycelium(...rollback.split(' '), '--yes')
-await until('the repair', async () => (await view()).state === 'running')
-assert.equal(await running(), '2')
+await untilRunning()
+assert.equal(await running(), '4')
 assert.doesNotMatch(await mycelium('ps'), /fails too/)
 // The rollback has dropped rows, as it said.
 rows.length = 0
@@ -184,13 +235,13 @@ rows.length = 0
 await publishSystem(2, (program) => Buffer.concat([program, Buffer.of(0)]))
 assert.match(await mycelium('update', SHOP, '--check', '--only', 'system'), /security updates/)
 await schedule(-1, '--only', 'system')
-assert.match(await outcome(4), /shop was updated to a newer system/)
+assert.match(await outcome(5), /shop was updated to a newer system/)
 assert.doesNotMatch(await mycelium('ps'), /security updates/)
 
 await publishSystem(3, () => Buffer.from('not a program'))
 await mycelium('update', SHOP, '--check', '--only', 'system')
 await schedule(-1, '--only', 'system')
-assert.match(await outcome(5), /newer system has failed: its engine .* runs its former version/)
+assert.match(await outcome(6), /newer system has failed: its engine .* runs its former version/)
 assert.match(await mycelium('ps'), /its system \(which have failed\)/)
 assert(rows.length > 2)
 note(`all held, with ${rows.length} rows`)
