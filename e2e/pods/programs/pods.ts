@@ -2,6 +2,7 @@
  * usage: pods.ts BUNDLE FOLDER, as the first process of a PID namespace
  *
  * Tests pod networking and a volume on a full node and two other nodes behind separate routers.
+ * Those two get no channel to each other, so the full node must forward their packets as a hub.
  */
 import assert from 'node:assert/strict'
 import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process'
@@ -21,6 +22,7 @@ const [bundle = '', folder = ''] = process.argv.slice(2)
 process.argv[1] = bundle
 const signal = AbortSignal.timeout(200_000)
 const MIB = 2 ** 20
+const FABRIC_PORT = 7_946
 const say = (what: string): void => console.log(`${Math.round(performance.now())} ms: ${what}`)
 
 execFileSync('mount', ['-t', 'tmpfs', 'none', '/run']) // mounts keep their files there
@@ -57,7 +59,7 @@ function placeBehind(router: Place, home: Place, net: string): Place {
     'ip link set eth0 up',
     `ip route add default via ${net}.1`,
   )
-  return { ...home, address: `${net}.2`, listen: `/ip4/${net}.2/tcp/7946` }
+  return { ...home, address: `${net}.2`, listen: `/ip4/${net}.2/tcp/${FABRIC_PORT}` }
 }
 
 const args = ['--listen', open.other?.listen ?? '']
@@ -65,6 +67,14 @@ const [near, far] = [
   placeBehind(router, home, '192.168.0'),
   placeBehind(farRouter, farHome, '192.168.1'),
 ]
+// Members behind routers can meet at ann's port for links. The far router therefore lets out only
+// the connections of the fabric, and ann opens the channel to that machine instead.
+runAt(
+  farRouter,
+  'nft add chain nat pass { type filter hook forward priority 0 ; }',
+  `nft add rule nat pass iifname lan ct state new tcp dport != ${FABRIC_PORT} drop`,
+)
+runAt(open, `ip route add 192.168.1.0/24 via ${farRouter.address}`)
 const ann = new DrillNode({ name: 'ann', place: open, folder, signal, args })
 /** The volume's only replica must lie on ann, because the test kills the daemon of bob. */
 const withoutReplicas = (place: Place): Place => ({
@@ -89,16 +99,15 @@ async function ask<Result>({ socket }: DrillNode, verb: string, given?: unknown)
 const until = (what: string, work: () => Promise<unknown>): Promise<number> =>
   formation.wait(() => work().then(() => undefined, String), what)
 
-const untilJoined = (): Promise<number> =>
-  until('the links of pods', async () => {
-    for (const node of nodes) {
-      const { network } = await ask<{ network: PodNetworkStatus }>(node, 'status')
-      // The two machines behind routers may also reach each other, by meeting at ann.
-      const needed = network.machines.filter((one) => node === ann || one.node === ann.id)
-      const reached = needed.filter(({ isReached }) => isReached)
-      assert.equal(reached.length, node === ann ? 2 : 1, `${node.name}: ${JSON.stringify(network)}`)
-    }
-  })
+/** Asserts that ann has a channel to both other machines, and that they have no other. */
+async function assertStar(): Promise<void> {
+  for (const node of nodes) {
+    const { network } = await ask<{ network: PodNetworkStatus }>(node, 'status')
+    const reached = network.machines.filter(({ isReached }) => isReached).map((one) => one.node)
+    const expected = node === ann ? [bob.id, cat.id] : [ann.id]
+    assert.deepEqual(new Set(reached), new Set(expected), JSON.stringify(network))
+  }
+}
 
 const SERVER =
   "net.createServer((it) => it.end(it.remoteAddress)).listen(80, '0.0.0.0', () => console.log())"
@@ -139,12 +148,13 @@ async function joinPods(): Promise<() => Promise<void>> {
     await addPod(node, pod)
   }
   return async () => {
-    await untilJoined()
+    await until('the links of pods', assertStar)
     assert.equal(await seenAt(first, '10.42.1.2'), '10.42.0.2')
     assert.equal(await seenAt(second, '10.42.0.2'), '10.42.1.2')
     assert.equal(await seenAt(open, '10.42.1.2'), '10.42.0.1')
     assert.equal(await seenAt(second, '10.42.2.2'), '10.42.1.2')
     assert.equal(await seenAt(third, '10.42.1.2'), '10.42.2.2')
+    await until('the absence of a direct channel', assertStar)
   }
 }
 
@@ -332,7 +342,7 @@ try {
   await formation.gather([bob, cat])
   const checkPods = await joinPods()
   await checkPods()
-  say('pods reach each other through routers')
+  say('pods reach each other through routers and the hub')
   for (const path of [open, open.other]) {
     await path?.setHeard?.(false)
     await checkPods()
