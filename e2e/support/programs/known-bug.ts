@@ -36,7 +36,7 @@ const BUGS = [
   {
     name: 'a restored project is not published',
     file: 'compose/src/component/deploy/restore.ts',
-    right: 'details && !vm.isIsolated ? rest : undefined',
+    right: 'details && !vm.isIsolated ? publishing : undefined',
     wrong: 'undefined',
   },
   {
