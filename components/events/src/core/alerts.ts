@@ -89,9 +89,7 @@ export class FindingAges {
     const { dependsOn = [], severity } = finding
     const isCause = dependsOn.includes(key.replace(/\/.*/, '')) && !this.hasEnded(key)
     // A service passes through lesser states while it recovers.
-    const isSuccessor =
-      withoutState(key) === withoutState(finding.key) && this.#ages.get(key)?.seenAt !== this.#now
-    const isRecovery = dependsOn.length > 0 && isSuccessor
+    const isRecovery = dependsOn.length > 0 && this.#isSuccessor(finding, key)
     if (severity !== 'critical') return isCause || isRecovery
     // A start that has kept clients out is called a failure after a while, but is the same outage.
     const wasSilent = isStart(key) && this.#ages.get(key)?.isExpected === false
@@ -100,22 +98,38 @@ export class FindingAges {
     return isCause && msOf(key) - msOf(finding.key) <= CONSEQUENCE_MS_MAX
   }
 
+  /** True if `finding` is only another form of the service's failure that has that key. */
+  isSameFailure(finding: VerdictFinding, key: string): boolean {
+    const isNext = this.#isSuccessor(finding, key) && !this.hasEnded(key)
+    if (!isNext || !isFailure(key) || finding.severity !== 'critical') return false
+    const { presentMs = 0, isExpected = false } = this.#ages.get(key) ?? {}
+    // An owner may have put up with a partial failure, or with a start that kept no client out.
+    if (key.endsWith('#degraded')) return presentMs <= CONSEQUENCE_MS_MAX
+    return !(isExpected && this.isLasting(key))
+  }
+
   hasEnded(key: string): boolean {
     const { seenAt = -Infinity } = this.#ages.get(key) ?? {}
     return this.#now - Math.max(seenAt, this.#completeSince) >= this.#delayMs / 2
+  }
+
+  /** True if `finding` is the state that a service has taken after the one with that key. */
+  #isSuccessor(finding: VerdictFinding, key: string): boolean {
+    const isGone = this.#ages.get(key)?.seenAt !== this.#now
+    return isGone && withoutState(key) === withoutState(finding.key)
   }
 }
 
 /**
  * Returns the next step for a receiver that has these open incidents, if there is one. An alert
  * also covers the younger findings of its moment, because they mostly have the same cause. It
- * covers later ones if they depend on one of its own.
+ * covers later ones if they depend on one of its own, or continue the failure that it has reported.
  */
 export function nextAlert(open: readonly Incident[], ages: FindingAges): AlertStep | undefined {
   const told = new Set(open.flatMap(({ keys }) => keys))
   const findings = ages.present.filter(({ key }) => !told.has(key))
   for (const finding of findings) {
-    const cause = open.find(({ keys }) => keys.some((key) => ages.isConsequence(finding, key)))
+    const cause = open.find((one) => covers(one, finding, ages))
     if (cause === undefined) continue
     const widened = { ...cause, keys: [...cause.keys, finding.key] }
     const next = open.map((one) => (one === cause ? widened : one))
@@ -154,6 +168,13 @@ export function nextAlert(open: readonly Incident[], ages: FindingAges): AlertSt
   return isNarrower ? { type: 'narrowed', open: narrowed } : undefined
 }
 
+function covers({ id, keys }: Incident, finding: VerdictFinding, ages: FindingAges): boolean {
+  const isReported = isFailure(id) && withoutState(id) === withoutState(finding.key)
+  return keys.some(
+    (key) => ages.isConsequence(finding, key) || (isReported && ages.isSameFailure(finding, key)),
+  )
+}
+
 /**
  * True if a service has recovered from its alert, but stays unprotected. Nobody has been told of
  * that, so it needs an alert of its own.
@@ -167,6 +188,11 @@ function isOutlived({ id, keys }: Incident, ages: FindingAges): boolean {
 /** Returns the key that says that the machine of a finding is unreachable, if it is about one. */
 function outageOf(key: string): string {
   return `unreachable/${key.split('/')[1]}`
+}
+
+/** True for the states in which a service may keep clients out. */
+function isFailure(key: string): boolean {
+  return /#(?:down|degraded|starting)/.test(key)
 }
 
 function isStart(key: string): boolean {

@@ -175,6 +175,23 @@ it('tells once of a service that fails again while it starts', () => {
   ])
 })
 
+const BOOTING = effect('project/a#starting')
+const DOWN = effect('project/a#down', 'critical')
+const FILLED: Finding = { ...findingOf('project/a#degraded'), severity: 'critical' }
+
+it.each([
+  ['a boot shows a full disk', [[BOOTING], [FILLED]]],
+  ['a project that was down returns with a full disk', [[DOWN], [FILLED]]],
+  ['a project with a full disk loses its machine', [[FILLED], [DOWN], [BOOTING], [FILLED]]],
+])('tells once of an outage in which %s', (_, periods) => {
+  const { key } = periods[0]![0]!
+  expect(playPeriods(...periods, [])).toEqual([`begun ${key}`, `ended ${key}`])
+})
+
+it('tells that a service is down, if it had failed in part long before', () => {
+  expect(playPeriods([FILLED], [FILLED], [FILLED], [DOWN])).toContain('begun project/a#down')
+})
+
 it('gives each of two findings without a subject its own alert', () => {
   const said = (message: string): Finding => ({ ...findingOf('placement'), message })
   const [web, db] = [said('web'), said('db')]
