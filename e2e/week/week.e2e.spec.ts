@@ -23,7 +23,7 @@ it.skipIf(NOT_TRIED)(`the survivor finishes a deploy${NOT_TRIED}`, async ({ expe
 describe.skipIf(NOT_LONG)(`five seeds${NOT_LONG}`, () => {
   const steps: WeekReport['steps'][number][] = []
 
-  it.concurrent.for(SEEDS)('seed %d keeps the three rules', async (seed, { expect, signal }) => {
+  it.concurrent.for(SEEDS)('seed %d keeps the rules', async (seed, { expect, signal }) => {
     const report = await week(`--seed ${seed}`, signal)
     console.log(JSON.stringify(report))
     steps.push(...report.steps)

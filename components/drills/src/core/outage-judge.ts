@@ -21,6 +21,8 @@ export class OutageJudge<Service extends string> {
   readonly #openAlerts = new Set<string>()
   /** Since when some machine has been giving verdicts, and so could have sent an alert. */
   #observedSince: number | undefined
+  /** When the sender of alerts may last have changed. The next one begins the delay anew. */
+  #senderSince = -Infinity
   /** The `All is well` that was given during a service's outage, unless it has answered since. */
   readonly #doubts = new Map<Service, { readonly askedAt: number; readonly violation: string }>()
   #longestMs = 0
@@ -65,6 +67,11 @@ export class OutageJudge<Service extends string> {
     this.#observedSince = undefined
   }
 
+  /** Notes that a machine has failed or recovered, so that another may send the alerts. */
+  disturbed(at: number): void {
+    this.#senderSince = at
+  }
+
   /** Returns the longest outage that has ended since the last call. */
   takeLongestMs(): number {
     const longestMs = this.#longestMs
@@ -81,7 +88,8 @@ export class OutageJudge<Service extends string> {
       const violation = `${failed}, but ${observer} says that all is well`
       if (isWell && !this.#doubts.has(service)) this.#doubts.set(service, { askedAt, violation })
       if (isWell) continue
-      const dueAt = Math.max(servedAt, this.#observedSince) + OUTAGE_MS_MAX + this.#alertMs
+      const foundAt = Math.max(servedAt, this.#observedSince) + OUTAGE_MS_MAX
+      const dueAt = Math.max(foundAt, this.#senderSince) + this.#alertMs
       if (askedAt >= dueAt && !this.hasOpenAlert) return `${failed}, but there is no alert`
     }
     return undefined

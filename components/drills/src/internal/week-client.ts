@@ -2,15 +2,9 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
+import type { Alert } from '../core/alert-count.ts'
 import { type ClientEvent, type ClientTarget, WeekClient } from '../drill/week/client.ts'
 import { aborted, tellParent, untilParentGone } from './parent.ts'
-
-/** The fields of a webhook's JSON that the drill reads. */
-export interface Alert {
-  readonly id: string
-  readonly state: string
-  readonly title: string
-}
 
 export type LaptopCommand =
   | { readonly type: 'use'; readonly target: ClientTarget }

@@ -57,6 +57,13 @@ it('counts the time for an alert from the return of a node, but not that for the
   expect(at(190, false)).toContain('no alert')
 })
 
+it('gives a new sender the time for an alert again', () => {
+  const { judge, at } = start()
+  judge.disturbed(80_000)
+  expect(at(109, false)).toBeUndefined()
+  expect(at(110, false)).toContain('no alert')
+})
+
 it('measures the longest outage since it was last asked', () => {
   const { judge } = start()
   for (const time of [5, 25, 26]) judge.served('db', time)

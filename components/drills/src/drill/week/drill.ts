@@ -1,15 +1,15 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createSeededRandom } from '@mycelium/simulator'
+import { judgeAlerts } from '../../core/alert-count.ts'
 import { scheduleWeek, type WeekStep } from '../../core/week-schedule.ts'
-import { configureNodes } from '../drill-node.ts'
 import { PROTECTED_MS_MAX } from '../failover-options.ts'
 import type { FailoverDeps } from '../failover.ts'
 import { DrillLan } from '../project/lan.ts'
 import { isDiskFault, type SickFault } from '../sick/faults.ts'
 import { SickMachines } from '../sick/machines.ts'
 import { DrillFailedError } from '../until.ts'
-import { ALERT_DELAY_SECONDS, Observer } from './observer.ts'
+import { Observer } from './observer.ts'
 import { RUNS } from './operations.ts'
 import { type Operation, OPERATIONS, type Victim, VICTIMS, type WeekDrillInit } from './options.ts'
 import { Owner } from './owner.ts'
@@ -34,7 +34,6 @@ export async function drillWeek(init: WeekDrillInit, outer: FailoverDeps): Promi
   const startedAt = performance.now()
   const seconds = (): string => `${Math.round((performance.now() - startedAt) / 1_000)}`.padStart(4)
   const deps = { ...outer, note: (line: string): void => outer.note(`${seconds()} s ${line}`) }
-  await configureNodes(deps.folder, { alertDelaySeconds: ALERT_DELAY_SECONDS })
   const { faults = [], cpuGroups = [] } = init
   const hasDisks = faults.some(isDiskFault)
   const machines = await SickMachines.create({ folder: deps.folder, hasDisks, cpuGroups })
@@ -113,7 +112,10 @@ async function runStep(
   const { runner: active } = await lan.waitProtected(PROJECT)
   const step = new Step(week, { active, victim, fault, random })
   const dropped = await observer.auditRows((await RUNS[operation](step)) ?? undefined)
-  const alerts = observer.alerts.slice(before.alerts).filter(({ state }) => state === 'begun')
+  const messages = observer.alerts.slice(before.alerts)
+  const violation = judgeAlerts(messages, step.failures)
+  if (violation !== undefined) throw new DrillFailedError(`rule 4: ${violation}`)
+  const alerts = messages.filter(({ state }) => state === 'begun')
   const report = {
     ...{ operation, victim, wasInterrupted: step.wasInterrupted, dropped },
     ...(fault && { fault }),

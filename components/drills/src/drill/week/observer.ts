@@ -1,18 +1,20 @@
 import { setTimeout } from 'node:timers/promises'
+import type { Alert } from '../../core/alert-count.ts'
 import { OutageJudge } from '../../core/outage-judge.ts'
 import { type AnnouncedLoss, RowLedger } from '../../core/row-ledger.ts'
 import { Child, ownProgram } from '../../demo/child.ts'
-import type { Alert, LaptopCommand, LaptopEvent } from '../../internal/week-client.ts'
+import type { LaptopCommand, LaptopEvent } from '../../internal/week-client.ts'
 import type { CommandResult } from '../../node-client.ts'
 import type { DrillNode } from '../drill-node.ts'
 import type { DrillLan, DrillLanDeps } from '../project/lan.ts'
 import { DrillFailedError } from '../until.ts'
 import type { ClientTarget, Service } from './client.ts'
 
-/** The network's `alertDelaySeconds`. The default would make each step a minute longer. */
-export const ALERT_DELAY_SECONDS = 15
-/** The time for the network's next look at its findings, and for the delivery. */
-const DELIVERY_MS_MAX = 20_000
+/**
+ * The time from a finding to its alert. It has the default `alertDelaySeconds`, one check of the
+ * network before and one after that, and the delivery.
+ */
+const ALERT_MS_MAX = 60_000 + 2 * 15_000 + 15_000
 const VERDICT_INTERVAL_MS = 4_000
 
 export type Verdict = CommandResult<'overview.show'> & { readonly askedAt: number }
@@ -20,7 +22,7 @@ export type Verdict = CommandResult<'overview.show'> & { readonly askedAt: numbe
 /** Watches the client, the verdicts of both machines and the alerts, and applies the rules. */
 export class Observer implements AsyncDisposable {
   readonly ledger = new RowLedger()
-  readonly judge = new OutageJudge<Service>(ALERT_DELAY_SECONDS * 1_000 + DELIVERY_MS_MAX)
+  readonly judge = new OutageJudge<Service>(ALERT_MS_MAX)
   /** The last verdict of each machine that answers. */
   readonly verdicts = new Map<DrillNode, Verdict>()
   /** Why each service fails, while it does. */

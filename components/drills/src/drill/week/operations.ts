@@ -82,6 +82,9 @@ async function fillDisk(step: Step): Promise<void> {
   const hasBegun = (): boolean => observer.failures.has('PostgreSQL')
   // The disk stays full until the owner acts, although a row may still fit into an old page.
   await step.interrupt({ hasBegun, hasEnded: () => false, withinMs: 30_000 })
+  // The owner learns of it by an alert. The other outages may end before theirs is due.
+  const isTold = (): string | undefined => (observer.judge.hasOpenAlert ? undefined : 'it has none')
+  await observer.wait(isTold, 'rule 2: the alert of the outage', PROTECTED_MS_MAX)
   await owner.settle()
   await inDatabase('sh', '-c', 'rm "$0".*', FILLER)
 }
@@ -102,7 +105,7 @@ async function replaceRouter(step: Step): Promise<void> {
 async function replaceMachine(step: Step): Promise<void> {
   const { lan, owner, note } = step.week
   const [survivor, lost] = [step.terminal, lan.otherThan(step.terminal)]
-  await destroy(lost)
+  await destroy(step, [lost])
   note(`  ${lost.name} dies for good`)
   await owner.noticeDeath(lost)
   await step.type(['revoke', lost.name])
@@ -130,7 +133,7 @@ async function recover(step: Step): Promise<AnnouncedLoss> {
   const [first, second] = [step.terminal, lan.otherThan(step.terminal)]
   await step.type(['backup', 'run'])
   await writeMoreRows(step)
-  await Promise.all(lan.nodes.map(destroy))
+  await destroy(step, lan.nodes)
   const until = Date.now()
   note('  both machines are lost')
   await first.setConnected(true)
@@ -163,10 +166,10 @@ async function writeMoreRows({ week: { observer } }: Step): Promise<void> {
   await observer.wait(check, 'writing more rows')
 }
 
-/** Cuts a machine's power, and puts an empty machine in its place. */
-async function destroy(node: DrillNode): Promise<void> {
-  await node.pullPlug()
-  await node.loseEverything()
+/** Cuts the power of machines, and puts empty ones in their place. */
+async function destroy(step: Step, nodes: readonly DrillNode[]): Promise<void> {
+  await step.pullPlugs(nodes)
+  await Promise.all(nodes.map((node) => node.loseEverything()))
 }
 
 /** Joins the empty machine under the name of the one that it replaces. */

@@ -2,7 +2,7 @@ import { inSeconds } from '../project/report.ts'
 import type { SickFault } from '../sick/faults.ts'
 import type { Operation, Victim } from './options.ts'
 
-/** One operation after which all three rules held. */
+/** One operation after which all rules held. */
 export interface WeekStepReport {
   readonly operation: Operation
   readonly victim: Victim

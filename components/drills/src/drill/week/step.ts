@@ -60,6 +60,8 @@ export class Step {
   readonly victims: readonly DrillNode[]
   readonly #fault: SickFault | undefined
   wasInterrupted = false
+  /** How often machines have lost power, have been destroyed or have fallen sick. */
+  failures = 0
 
   constructor(week: Week, { active, victim, fault, random }: StepInit) {
     this.#fault = fault
@@ -110,7 +112,7 @@ export class Step {
     await setTimeout(delayMs, undefined, { signal })
     this.wasInterrupted = !(await work.hasEnded())
     const isBlackout = lan.nodes.every((node) => victims.includes(node) || node.pid === undefined)
-    await Promise.all(victims.map((node) => node.pullPlug()))
+    await this.pullPlugs(victims)
     note(`  the power of ${victims.map(({ name }) => name).join(' and ')} fails`)
     if (!isBlackout) await owner.noticeDeath(victims[0]!)
     await setTimeout(offMs, undefined, { signal })
@@ -119,13 +121,25 @@ export class Step {
     if (this.#fault) await this.#sicken(this.#fault)
   }
 
+  /** Cuts the power of these machines at once. */
+  async pullPlugs(nodes: readonly DrillNode[]): Promise<void> {
+    this.#countFailure()
+    await Promise.all(nodes.map((node) => node.pullPlug()))
+  }
+
+  #countFailure(): void {
+    this.failures++
+    this.week.observer.judge.disturbed(Date.now())
+  }
+
   async #sicken(fault: SickFault): Promise<void> {
-    const { lan, machines, note, signal } = this.week
+    const { lan, machines, observer, note, signal } = this.week
     const random = this.random.fork('sickness')
     const running = lan.nodes.filter(({ pid }) => pid !== undefined)
     const node = running[random.below(running.length)]!
     const sickMs = SICK_MS.min + random.below(SICK_MS.max - SICK_MS.min)
     await setTimeout(random.below(SICK_WITHIN_MS), undefined, { signal })
+    this.#countFailure()
     const cure = await machines.inject(lan, node, fault)
     note(`  ${node.name} is sick: ${SICK_FAULTS[fault]}`)
     try {
@@ -134,6 +148,7 @@ export class Step {
       // Also after an abort, since a process that waits for its disk cannot be killed.
       await cure()
     }
+    observer.judge.disturbed(Date.now())
     note(`  ${node.name} is cured`)
   }
 }
