@@ -212,6 +212,9 @@ async function upgrade({ network, nodes }: Guest, losesUndo: boolean): Promise<s
   const refusal = /cannot read \(access-accounts 1, .*vm-definition \d+\).*--accept undo/
   if (losesUndo) await assert.rejects(network.run('1', words), refusal)
   await network.run('1', [...words, ...(losesUndo ? ['--accept', 'undo'] : [])])
+  // This build must learn from the release's record that the way back is closed.
+  if (losesUndo)
+    await assert.rejects(network.run('1', ['upgrade', 'undo']), /way back was given up/)
   return (JSON.parse(packed) as { readonly id: string }).id
 }
 
