@@ -15,41 +15,49 @@ vi.setConfig({ maxConcurrency: 2, testTimeout: 2_700_000 })
 const week = (line: string, signal: AbortSignal, bug?: string) =>
   runDrill<WeekReport>(['week', ...line.split(' ')], signal, bug)
 
-it.skipIf(NOT_TRIED)(`the survivor finishes a deploy${NOT_TRIED}`, async ({ expect, signal }) => {
-  const report = await week('--steps deploy --victim active', signal)
-  expect(report).toMatchObject({ failures: [], exitCode: 0, steps: [{ wasInterrupted: true }] })
-})
+const steps: WeekReport['steps'][number][] = []
 
-describe.skipIf(NOT_LONG)(`five seeds${NOT_LONG}`, () => {
-  const steps: WeekReport['steps'][number][] = []
-
-  it.concurrent.for(SEEDS)('seed %d keeps the rules', async (seed, { expect, signal }) => {
+// All drills share one queue, with the longest first, so that neither of its two places stays idle.
+it.skipIf(NOT_LONG).concurrent.for(SEEDS)(
+  `seed %d keeps the rules${NOT_LONG}`,
+  async (seed, { expect, signal }) => {
     const report = await week(`--seed ${seed}`, signal)
     console.log(JSON.stringify(report))
     steps.push(...report.steps)
     expect(report).toMatchObject({ failures: [], exitCode: 0 })
-  })
+  },
+)
 
-  it('together interrupt each operation twice', ({ expect }) => {
+it.skipIf(NOT_LONG).concurrent.for([
+  ['a restored project is not published', 'recover', 'active', /rule 3: .*not published/],
+  ['nobody finishes a deploy', 'deploy', 'active', /rule 3: .*web is down/],
+  ['the verdict ignores a full disk', 'full-disk', 'standby', /rule 2: PostgreSQL .* is well/],
+  ['addresses change silently', 'addresses', 'standby', /rule 2: .* all is well/],
+  ['a drain hides the dead machine', 'drain', 'standby', /rule 3: .* is off, but .*drain/],
+] as const)(
+  `a known bug fails its step: %s${NOT_LONG}`,
+  async ([bug, step, victim, rule], { expect, signal }) => {
+    const { failures } = await week(`--steps ${step} --victim ${victim}`, signal, bug)
+    expect(failures).toEqual([expect.stringMatching(`^${step}: ${rule.source}`)])
+  },
+)
+
+it.skipIf(NOT_TRIED).concurrent(
+  `the survivor finishes a deploy${NOT_TRIED}`,
+  async ({ expect, signal }) => {
+    const report = await week('--steps deploy --victim active', signal)
+    expect(report).toMatchObject({ failures: [], exitCode: 0, steps: [{ wasInterrupted: true }] })
+  },
+)
+
+describe.skipIf(NOT_LONG)(`the seeds together${NOT_LONG}`, () => {
+  it('interrupt each operation twice', ({ expect }) => {
     const countOf = (operation: string) =>
       steps.filter((one) => one.operation === operation && one.wasInterrupted).length
     expect(WEEK_OPERATIONS.filter((operation) => countOf(operation) < 2)).toEqual([])
   })
 
-  it('together make a machine sick in each way', ({ expect }) => {
+  it('make a machine sick in each way', ({ expect }) => {
     expect(new Set(steps.map(({ fault }) => fault))).toEqual(new Set(Object.keys(SICK_FAULTS)))
-  })
-})
-
-describe.skipIf(NOT_LONG)(`a known bug fails its step${NOT_LONG}`, () => {
-  it.concurrent.for([
-    ['the verdict ignores a full disk', 'full-disk', 'standby', /rule 2: PostgreSQL .* is well/],
-    ['a restored project is not published', 'recover', 'active', /rule 3: .*not published/],
-    ['a drain hides the dead machine', 'drain', 'standby', /rule 3: .* is off, but .*drain/],
-    ['addresses change silently', 'addresses', 'standby', /rule 2: .* all is well/],
-    ['nobody finishes a deploy', 'deploy', 'active', /rule 3: .*web is down/],
-  ] as const)('%s', async ([bug, step, victim, rule], { expect, signal }) => {
-    const { failures } = await week(`--steps ${step} --victim ${victim}`, signal, bug)
-    expect(failures).toEqual([expect.stringMatching(`^${step}: ${rule.source}`)])
   })
 })
