@@ -1,7 +1,7 @@
 /** Finds what an owner would type after reading the remedy of a finding. */
 
 /** A command ends at punctuation, or at a word with which its sentence goes on. */
-const COMMAND = /\bmycelium (.+?)(?=[,;]|\.(?: |$)| \(| (?:and|or|on|says|shows|which)\b|$)/g
+const COMMAND = /\bmycelium (.+?)(?=[,;)]|\.(?: |$)| \(| (?:and|or|on|says|shows|which)\b|$)/g
 
 /**
  * Returns the arguments of each command that a remedy advises. A command that accepts the finding

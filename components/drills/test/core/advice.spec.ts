@@ -10,6 +10,7 @@ it.for([
   ['mycelium ca replace. To keep it: mycelium secrets accept ca', 'secrets|accept|ca'],
   ['start it; if it is gone for good: mycelium revoke nuc-2', ''],
   ['bring the missing machines back', ''],
+  ['get a faster link (measure it: mycelium bench net nuc-2); or wait', 'bench|net|nuc-2'],
   ['see mycelium logs a; to try again: mycelium restart a', 'logs|a and restart|a'],
 ] as const)('reads "%s"', ([fix, words]) => {
   expect(

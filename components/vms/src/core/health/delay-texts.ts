@@ -4,6 +4,9 @@ import type { DelayFigures, DelayReport } from './delay-watch.ts'
 
 /** The targets that a remedy suggests. */
 const TARGETS_MS = [500, 1_000, 2_000, 5_000, 10_000, 30_000, 60_000]
+const TO_SURVIVE_DISK =
+  "If it may reboot after a failure, run in its Compose file's directory: " +
+  'mycelium deploy --survive disk'
 
 export interface DelayedGuest {
   readonly name: string
@@ -46,12 +49,11 @@ export function delayTroubleOf(guest: DelayedGuest): DelayTrouble | undefined {
   const remedies = [
     remedyOf(lasting.cause, guest),
     longer && `accept the delay: mycelium vm change ${guest.name} --max-delay ${longer}`,
-    guest.isProject && 'let it reboot after a failure: mycelium deploy --survive disk',
   ]
   return {
     kind,
     message: `${what}${because(lasting)}`,
-    fix: remedies.filter(Boolean).join('; or '),
+    fix: remedies.filter(Boolean).join('; or ') + (guest.isProject ? `. ${TO_SURVIVE_DISK}` : ''),
   }
 }
 
