@@ -232,13 +232,13 @@ assert.doesNotMatch(await mycelium('ps'), /fails too/)
 // The rollback has dropped rows, as it said.
 rows.length = 0
 
-await publishSystem(2, (program) => Buffer.concat([program, Buffer.of(0)]))
+await publishSystem(2, 'good')
 assert.match(await mycelium('update', SHOP, '--check', '--only', 'system'), /security updates/)
 await schedule(-1, '--only', 'system')
 assert.match(await outcome(5), /shop was updated to a newer system/)
 assert.doesNotMatch(await mycelium('ps'), /security updates/)
 
-await publishSystem(3, () => Buffer.from('not a program'))
+await publishSystem(3, 'broken')
 await mycelium('update', SHOP, '--check', '--only', 'system')
 await schedule(-1, '--only', 'system')
 assert.match(await outcome(6), /newer system has failed: its engine .* runs its former version/)
