@@ -46,7 +46,7 @@ function networkOf(a: object, b: object = {}, vm: VmDefinition = someVm(), rttMs
   return {
     ...{ placement, voterCount: 3, definitions: { all: [vm] }, untilKnown: () => {} },
     ...{ images: { findMade: () => Promise.resolve() }, volumes: { show: () => {} } },
-    nodes: { findHosts: placement.hosts.bind(placement) },
+    nodes: { findHosts: placement.hosts.bind(placement), isShutOut: () => false },
     formats: {},
     leases: { view: () => ({ active: 'a', view: { epoch: 1n }, record }) },
   } as unknown as VmManager

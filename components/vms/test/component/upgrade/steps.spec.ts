@@ -80,6 +80,7 @@ function managerOf(node: NodeId): VmManager {
       until: (_: string, isSo: (now: VmView) => boolean) =>
         isSo(view()) ? Promise.resolve(view()) : Promise.reject(new NotReadyError('too busy')),
     },
+    nodes: { isShutOut: () => false },
     placement: { candidates, hosts: candidates },
     volumes: { show: () => {}, follow: () => {} },
   } as unknown as VmManager

@@ -20,8 +20,17 @@ import { isRecentSnapshot } from './undo-point.ts'
 
 const RETRY_MS = 5_000
 
-/** Needs the project's lock. The change stays under way if this rejects, or has to wait. */
-export async function resumeChange(context: Context, name: string, call: Call): Promise<void> {
+/**
+ * Needs the project's lock. The change stays under way if this rejects, or has to wait.
+ *
+ * @param keepsData - if true, it does not begin the rollback that `failure_action` asks for
+ */
+export async function resumeChange(
+  context: Context,
+  name: string,
+  call: Call,
+  keepsData = false,
+): Promise<void> {
   const record = await context.records.get(name, call)
   const { underway: entry } = record
   if (entry === undefined || record.stage === 'removing') return
@@ -29,15 +38,18 @@ export async function resumeChange(context: Context, name: string, call: Call): 
   const step = stepOnResume(entry, { guest, hasUndoPoint: record.pending !== undefined })
   if (step === 'wait') return
   const change = new Change(context, record, entry, true)
-  await runStep(change, step, call).catch((error: unknown) => handleError(change, error, call))
+  await runStep(change, step, keepsData, call).catch((error: unknown) =>
+    handleError(change, error, call),
+  )
   // A rollback or a revert leaves an entry for its publishing, and an undone deploy for its revert.
   const { underway: next = entry } = await change.reload(call)
-  if (next.id !== entry.id) await resumeChange(context, name, call)
+  if (next.id !== entry.id) await resumeChange(context, name, call, keepsData)
 }
 
 async function runStep(
   change: Change,
   step: Exclude<ResumeStep, 'wait'>,
+  keepsData: boolean,
   call: Call,
 ): Promise<unknown> {
   switch (step) {
@@ -49,7 +61,7 @@ async function runStep(
       // After a power failure, services look failed until the boot has started them.
       return await verifyAfter(change, call, (own) => awaitBoot(change.context, change.record, own))
     case 'check-rollback':
-      return await checkRollback(change, call)
+      return await checkRollback(change, keepsData, call)
     case 'revert':
       return await retryOnce(change, call, applyRevert)
     case 'publish-after-boot':
@@ -61,10 +73,11 @@ async function runStep(
 }
 
 /** Of the rollbacks that have not reached the guest, only a recent `failure_action` goes on. */
-async function checkRollback(change: Change, call: Call): Promise<void> {
+async function checkRollback(change: Change, keepsData: boolean, call: Call): Promise<void> {
   const { context, record, entry, name } = change
   if (!(await change.hasRolledBack(call))) {
-    if (!entry.isFailureAction || !(await isRecentSnapshot(context, name, entry.to?.name, call)))
+    const mayBegin = entry.isFailureAction && !keepsData
+    if (!mayBegin || !(await isRecentSnapshot(context, name, entry.to?.name, call)))
       return await change.fail('dropped', call)
     await rollBackDisk(change, await readDetails(context, record, call), call)
   }
@@ -127,7 +140,8 @@ export async function finishPublishing(context: Context, name: string, call: Cal
     return kind === 'rollback' || kind === 'publish'
   }
   if (!(await isDue())) return
-  await resumeChange(context, name, call)
+  // The person has chosen another way out of the failed deploy, and expects to keep the data.
+  await resumeChange(context, name, call, true)
   if (!(await isDue())) return
   const fix = 'repeat the command when its guest runs again'
   throw new NotReadyError(`a rollback or a restore of ${name} is not finished`, { fix })

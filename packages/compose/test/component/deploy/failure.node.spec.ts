@@ -57,6 +57,12 @@ describe('the rollback that failure_action asks for', () => {
     expect([stateOf(kit), (await kit.view()).state]).toEqual(['web:1#0 running 81 old', 'running'])
   })
 
+  it('drops no data if `rollback --keep-data` comes first', async () => {
+    const kit = await killedBeforeRollback()
+    await kit.finish(kit.disks.revert(name, {}))
+    expect(stateOf(kit)).toBe('web:1#0 running 81 migrated')
+  })
+
   it('drops no data if the network comes back much later', async () => {
     const kit = await killedBeforeRollback()
     for (const snapshot of kit.vmDisks.snapshots) snapshot.time -= 3_600_000
