@@ -369,7 +369,7 @@ longTest('update gives a project of the release the slim guest', hasOldGuest, as
   context.after(() => rmSync(folder, { recursive: true }))
   chmodSync(folder, 0o711) // QEMU runs as another user.
   const publishSystem = await useFakeDebian(folder)
-  await publishSystem(2, (program) => program)
+  await publishSystem(2, 'good')
   await withNetwork(async (network) => {
     const guest: Guest = { network, nodes: ['1', '2'], name: SHOP }
     await network.enroll(guest.nodes, released)
