@@ -233,9 +233,11 @@ class Member<Result> extends TypedTarget<RaftMemberEvents> implements RaftMember
   #failDisk(error: unknown): void {
     const status = this.#driver?.status()
     const isWitness = (id: RaftId): boolean => this.#deps.thirdVoter?.has(id) === true
-    const to = status?.role === 'leader' ? successorOf(status, isWitness) : undefined
-    if (status && to)
-      this.#links.send(to, [{ type: 'timeout-now', from: this.id, to, term: status.term }])
+    if (status?.role === 'leader') {
+      // No follower counts as active right after a check of the quorum, and this cannot wait.
+      const to = successorOf(status, isWitness) ?? successorOf(status, isWitness, () => true)
+      if (to) this.#links.send(to, [{ type: 'timeout-now', from: this.id, to, term: status.term }])
+    }
     this.#fail(error)
   }
 

@@ -65,6 +65,20 @@ describe('when the leader fails', () => {
     expect(await next.member.propose(bytes('y'))).toBe(2)
   })
 
+  it('and its disk fails right after a check of the quorum, it is replaced at once', async () => {
+    const group = await started({ nodes: 3, delayMs: 20 })
+    const leader = await group.leader()
+    await group.clock.advance(500)
+    const isHeard = ({ member }: TestNode) =>
+      leader.member.status().progress.get(member.id)?.isActive
+    for (let ms = 0; group.others(leader).some(isHeard); ms++) {
+      expect(ms).toBeLessThan(5_000)
+      await group.clock.advance(1)
+    }
+    leader.log.fail(new Error('the disk is full'))
+    expect(await replaced(group, leader)).toBeLessThan(200)
+  })
+
   it('a member with a longer log soon wins if the first candidate cannot', async () => {
     const group = await started({ nodes: 3 })
     const leader = await group.leader()

@@ -13,11 +13,12 @@ import type { RaftId } from './types.ts'
 export function successorOf(
   { id: self, membership, progress }: Pick<RaftStatus, 'id' | 'membership' | 'progress'>,
   isFaulty: (voter: RaftId) => boolean,
+  isActive = (voter: RaftId): boolean => progress.get(voter)?.isActive === true,
 ): RaftId | undefined {
   const { voters, votersOutgoing } = membership
   const matchOf = (id: RaftId): number => progress.get(id)?.match ?? 0
   const able = (ids: readonly RaftId[]): readonly RaftId[] =>
-    ids.filter((id) => id !== self && progress.get(id)?.isActive === true && !isFaulty(id))
+    ids.filter((id) => id !== self && isActive(id) && !isFaulty(id))
   const hasMajority = (ids: readonly RaftId[]): boolean =>
     ids.length === 0 || able(ids).length * 2 > ids.length
   if (!hasMajority(voters) || !hasMajority(votersOutgoing)) return undefined
