@@ -76,6 +76,8 @@ export function* equalize(
 export function* scrub(state: OwnerState): Procedure<ScrubResult> {
   const isLeaving = ({ node }: Session): number => Number(!state.wanted.nodes.includes(node))
   let [repairedBytes, lostBytes] = [0, 0]
+  /** A repeated attempt may repeat repairs, so only the largest of a region counts. */
+  let regionRepairedBytes = 0
   const awaited = new Set(state.peers.values())
   let until = state.runMs + RETURN_PATIENCE * state.config.slowMs
   for (let region = 0; region * state.config.regionBytes < state.sizeBytes;) {
@@ -84,8 +86,10 @@ export function* scrub(state: OwnerState): Procedure<ScrubResult> {
     for (const peer of missing()) awaited.delete(peer)
     const sources = (yield* state.sources()).sort((one, other) => isLeaving(one) - isLeaving(other))
     const found = yield* equalize(state, { sources, isByMajority: true }, [region])
-    repairedBytes += found.repairedBytes
+    regionRepairedBytes = Math.max(regionRepairedBytes, found.repairedBytes)
     if (anyEnded(sources)) continue
+    repairedBytes += regionRepairedBytes
+    regionRepairedBytes = 0
     lostBytes += found.lostBytes
     region++
     until = state.runMs + RETURN_PATIENCE * state.config.slowMs
