@@ -78,7 +78,9 @@ export class Reconciler {
     const { records, membership } = this.#context
     const init = { name: 'projects', intervalMs: POLL_INTERVAL_MS, signal }
     const probing = this.#prober.run(signal)
-    const resumer = new Resumer(this.#context, (...given) => runGuarded(...given, CANDIDATE_KINDS))
+    const resumer = new Resumer(this.#context, (context, name, call) =>
+      runGuarded(context, name, call, CANDIDATE_KINDS),
+    )
     await new ReconcileLoop(this.#context, init).run(async () => {
       const own = records.all.filter(({ keys }) => membership.node in keys)
       resumer.pass(own, signal)
