@@ -145,7 +145,8 @@ class CheckpointPacer implements Pacer {
 
   step(input: PacerInput, now: MonotonicMs): Pacing {
     checkType('input', input, 'object')
-    checkType('now', now, 'number')
+    // Releases did not read the time of the other inputs.
+    if (now !== undefined || input.type === 'round-trip') checkType('now', now, 'number')
     switch (input.type) {
       case 'backlog':
         checkType('bytes', input.bytes, 'number')

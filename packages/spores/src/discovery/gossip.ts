@@ -207,7 +207,8 @@ export class Gossip extends TypedTarget<GossipEvents> implements Disposable {
    */
   merge(bytes: Uint8Array, source: string): boolean {
     checkType('bytes', bytes, 'bytes')
-    checkType('source', source, 'string')
+    // Releases merged without a source.
+    if (source !== undefined) checkType('source', source, 'string')
     return this.#step({ type: 'merge', bytes, source }).some(({ type }) => type === 'changed')
   }
 
@@ -225,14 +226,16 @@ export class Gossip extends TypedTarget<GossipEvents> implements Disposable {
   /** Applies a change. Returns the same object if nothing differs. */
   #changed(before: EntryContent, given: Partial<EntryContent>): EntryContent {
     // Peers drop an entry with a wrong type in it, and this node would vanish from their lists.
-    checkFields('content', given, CONTENT)
+    const { isHub: _onlyWarns, ...strict } = CONTENT
+    checkFields('content', given, strict)
     const change = givenOptions('announce', given, CONTENT)
     for (const one of change.services ?? []) checkFields('a service', one, INSTANCE)
     const suffix = `/p2p/${this.#deps.transport.self}`
     const addresses = (change.addresses ?? before.addresses)
       .slice(0, ADDRESSES_MAX)
       .map((address) => (address.endsWith(suffix) ? address.slice(0, -suffix.length) : address))
-    const content = { ...before, ...change, addresses }
+    const hub = change.isHub === undefined ? {} : { isHub: Object.is(change.isHub, true) }
+    const content = { ...before, ...change, ...hub, addresses }
     if (JSON.stringify(content) === JSON.stringify(before)) return before
     const kept = change.services === undefined ? [] : addresses.slice(0, ADDRESSES_KEPT)
     // This throws if the content cannot fit.

@@ -207,9 +207,9 @@ export class Registry implements AsyncDisposable {
   }
 
   /**
-   * Publishes that this node runs an instance of a service.
+   * Publishes that this node runs an instance of a service. With `leaseId`, the record expires with
+   * that lease.
    *
-   * @param leaseId - a lease with which the record expires
    * @throws {RangeError} if a name is invalid
    */
   async register(

@@ -17,7 +17,8 @@ export function checkSpaceChange(change: SpaceChange | SpaceStep): void {
       for (const step of change.failure) checkSpaceChange(step)
       return
     case 'get':
-      checkType('revision', change.revision, 'number')
+      // Releases read the newest revision if a step named none.
+      if (change.revision !== undefined) checkType('revision', change.revision, 'number')
       if (change.limit !== undefined) checkType('limit', change.limit, 'number')
       return checkRange(change.range)
     case 'put':
