@@ -128,7 +128,9 @@ export const GUEST_SUBJECTS: readonly Subject[] = [
     tests: systemTests('images'),
     short: { covers: 'imports, pulls and the guests that are built from Debian' },
     long: {
-      covers: 'a stock Debian through ten deaths, a move and a power cut, on two QEMUs',
+      covers:
+        "a stock Debian through deaths, a move and a power cut, and a project guest's scripts",
+      steps: [exitCode('test:compose-guest')],
       needs: ['mmdebstrap'],
     },
   },
