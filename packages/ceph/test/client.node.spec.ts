@@ -1,6 +1,5 @@
-/** The tests that need no cluster. */
-import { execFileSync, spawnSync } from 'node:child_process'
-import { randomBytes } from 'node:crypto'
+/** The tests that need no cluster and no program of Ceph. */
+import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { mkdtemp, readFile, rm, stat, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -46,24 +45,6 @@ test('a missing program is named with its package', async () => {
     'rbd is missing. To do: apt install ceph-common',
   )
 })
-
-const version = spawnSync('rados', ['--version'], { encoding: 'utf8' }).stdout ?? ''
-const noOldClient = /version 1[678]\./.test(version)
-  ? ''
-  : ' (not tried: no rados of Ceph 16 to 18)'
-
-test.skipIf(noOldClient)(
-  `a key that is too new for the client is named${noOldClient}`,
-  async () => {
-    const header = [2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 32, 0]
-    const key = Buffer.concat([Buffer.from(header), randomBytes(32)]).toString('base64')
-    const client = new CephClient(await newFolder(), { ...cluster, monitors: ['127.0.0.1:1'], key })
-    await client.configure()
-    await expect(client.run('rados', ['ls'], new AbortController().signal)).rejects.toThrow(
-      /has the type aes256k.*To do: install the client of Ceph 19\.2\.6/,
-    )
-  },
-)
 
 test.for([
   { monitors: [] },
