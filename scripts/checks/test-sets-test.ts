@@ -40,7 +40,9 @@ test('each test file is in npm test or in exactly one subject, and vitest knows 
 test('end-to-end tests are in the directories of subjects', () => {
   assert.deepEqual(globSync('{packages,components}/*/test/**/*.e2e.spec.ts', { cwd: root }), [])
   const allowed = ['logs', 'node_modules', 'support', ...SUBJECTS.map(({ name }) => name)]
-  const directories = readdirSync(join(root, 'e2e')).filter((name) => !name.includes('.'))
+  const directories = readdirSync(join(root, 'e2e'), { withFileTypes: true })
+    .filter((entry) => entry.isDirectory())
+    .map(({ name }) => name)
   assert.deepEqual(
     directories.filter((name) => !allowed.includes(name)),
     [],
