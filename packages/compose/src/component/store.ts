@@ -39,7 +39,7 @@ const entrySchema = z.looseObject({
   commit: z.string().optional(),
   /** The digest of what its order publishes. */
   seal: z.string().optional(),
-  /** For `deploy`: the complete `Deployment` that the project had before it, if it had one. */
+  /** The complete `Deployment` that the project had before a `deploy`, if it had one. */
   former: z.unknown().optional(),
   /** True if it was applied in place of an earlier version. */
   hasReplaced: z.boolean().optional(),
@@ -48,7 +48,7 @@ const entrySchema = z.looseObject({
   /** For `rollback`: its snapshot, and the id of the one that the last rollback has taken. */
   to: z.object({ name: z.string(), time: z.number() }).optional(),
   lastUndo: z.string().optional(),
-  /** For `rollback`: true if `failure_action` asks for it, so that no person would repeat it. */
+  /** It is true if `failure_action` asks for a `rollback`, which no person would then repeat. */
   isFailureAction: z.boolean().optional(),
   /** For `revert`: these are of the engine's fingerprint from before it. */
   revertTarget: z.string().optional(),
