@@ -107,7 +107,7 @@ export async function installDebian(suite: System['suite']): Promise<Debian> {
   return filesIn(installed)
 }
 
-/** Resolves to the path of a newer QEMU. QEMU 7.2 lacks the symbols that inject-once.c needs. */
+/** Resolves to the path of a newer QEMU. QEMU 7.2 lacks the symbols that amd-v-fixes.c needs. */
 export async function fetchEmulator(): Promise<string> {
   const fetched = await cached('kvm-emulator', [sourceOf(QEMU_FETCHER)], (directory) => {
     runTool(process.execPath, [QEMU_FETCHER, join(directory, 'qemu')])
@@ -130,8 +130,8 @@ export interface BootInit {
 
 /** Boots the machine, and yields what the test in it prints. */
 export function boot(init: BootInit): AsyncIterable<string> {
-  const workaround = join(init.directory, 'inject-once.so')
-  runTool('gcc', ['-O2', '-shared', '-fPIC', 'e2e/kvm/programs/inject-once.c', '-o', workaround])
+  const workaround = join(init.directory, 'amd-v-fixes.so')
+  runTool('gcc', ['-O2', '-shared', '-fPIC', 'e2e/kvm/programs/amd-v-fixes.c', '-o', workaround])
   const kernelArguments = [
     ...['root=/dev/vda', 'rw', 'console=ttyS0', 'quiet', 'panic=-1', 'mitigations=off'],
     'init_on_alloc=0', // Debian's kernel would clear each page that it allocates for itself.
