@@ -176,21 +176,24 @@ async function startCold(machines: SmallMachines, lost: DrillNode): Promise<void
     await at.command('vm.migrate', { name })
   await untilProtected(at, order)
 
-  /** Returns the seconds from a power cut until the first project of the order answers. */
-  const measure = async (): Promise<number> => {
+  /** Returns the seconds from a power cut until the first of these projects answers. */
+  const measure = async (booting: readonly string[]): Promise<number> => {
     const { address } = await lan.waitProtected(LAST)
     const [program = '', ...args] = [...lan.laptop.prefix, 'curl', '-sfm1', `${address}:8080`]
     await cutPower(machines, order)
     const since = performance.now()
-    await vi.waitUntil(() => spawnSync(program, args).status === 0, BOOT_PATIENCE)
-    return (performance.now() - since) / 1_000
+    const [answeredAt] = await Promise.all([
+      vi.waitUntil(() => spawnSync(program, args).status === 0 && performance.now(), BOOT_PATIENCE),
+      // Only the end of each log is kept, so the boots are watched from the start.
+      expectBootsInOrder(machines, booting),
+    ])
+    return (answeredAt - since) / 1_000
   }
-  const seconds = await measure()
-  await expectBootsInOrder(machines, order)
+  const seconds = await measure(order)
   await untilProtected(at, order)
 
   for (const name of order.slice(1)) await at.command('vm.stop', { name })
-  const aloneSeconds = await measure()
+  const aloneSeconds = await measure([LAST])
   const times = `${seconds.toFixed(0)} s, and alone after ${aloneSeconds.toFixed(0)} s`
   machines.say(`${LAST} answers after ${times}: ${(seconds / aloneSeconds).toFixed(2)} (aim: 2.5)`)
 }
