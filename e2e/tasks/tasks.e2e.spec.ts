@@ -1,5 +1,5 @@
 /** Runs the end-to-end tests of tasks, whose workers are machines that can lose power. */
-import { prepareComposeGuest, prepareContainerArchive } from '@mycelium/images'
+import { prepareComposeGuest, prepareContainerArchive, prepareRedisGuest } from '@mycelium/images'
 import { ONLY_LONG, shortOrLong } from '@mycelium/test-support/long-form'
 import { missingTools } from '@mycelium/test-support/system'
 import { it } from 'vitest'
@@ -23,6 +23,7 @@ it.skipIf(why || ONLY_LONG)(
   async ({ signal }) => {
     await prepareComposeGuest({ signal })
     await prepareContainerArchive('busybox', { signal })
+    await prepareRedisGuest({ signal })
     console.log(await runContained('container', signal))
   },
 )
