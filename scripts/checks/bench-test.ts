@@ -12,7 +12,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { after, describe, test } from 'node:test'
+import { after, beforeEach, describe, test } from 'node:test'
 import { root } from '../../test-support/system.ts'
 import { type Aim, readAims } from '../bench-aims.ts'
 
@@ -25,6 +25,8 @@ for (const directory of ['scripts', 'test-support']) {
 }
 mkdirSync(join(checkout, 'packages/toy/bench/kit'), { recursive: true })
 writeFileSync(join(checkout, 'package.json'), '{"type":"module"}\n')
+writeFileSync(join(checkout, 'packages/toy/package.json'), '{"type":"module"}\n')
+writeFileSync(join(checkout, '.gitignore'), 'build/\n')
 
 const figure = {
   name: 'sum',
@@ -61,7 +63,7 @@ function commitAll(): string {
   git('init', '--quiet')
   git('add', '.')
   const author = ['-c', 'user.name=x', '-c', 'user.email=x@example.org']
-  git(...author, '-c', 'commit.gpgsign=false', 'commit', '--quiet', '--message', 'x')
+  git(...author, '-c', 'commit.gpgsign=false', 'commit', '--quiet', '--allow-empty', '-m', 'x')
   return git('rev-parse', '--short', 'HEAD')
 }
 
@@ -175,12 +177,15 @@ describe('--write', () => {
   const path = join(checkout, 'docs/reference/benchmarks.md')
   const tableOf = (benchmark: string, ...rows: readonly string[]): string =>
     `<!-- bench ${benchmark} -->\n\n| what | baseline |\n| - | - |\n${rows.join('\n')}\n`
-  function write(page: string) {
+  function write(page: string, ...args: readonly string[]) {
     mkdirSync(dirname(path), { recursive: true })
     writeFileSync(path, page)
     const head = commitAll()
-    return { ...bench(checkout, '--write'), head, page: readFileSync(path, 'utf8') }
+    return { ...bench(checkout, ...args, '--write'), head, page: readFileSync(path, 'utf8') }
   }
+  beforeEach(() => {
+    rmSync(join(checkout, 'build'), { recursive: true, force: true })
+  })
   after(() => {
     rmSync(join(checkout, '.git'), { recursive: true })
   })
@@ -207,7 +212,7 @@ describe('--write', () => {
   })
 
   const faults = [
-    ['a benchmark fails', tableOf('broken', '| sum | a loop |'), /broken has failed/],
+    ['a benchmark fails', tableOf('broken', '| sum | a loop |'), /broken failed/],
     ['a figure is missing', tableOf('toy', '| sum | a map |'), /no figure 'sum' beside 'a map'/],
   ] as const
   for (const [name, faulty, says] of faults) {
@@ -218,12 +223,61 @@ describe('--write', () => {
       assert.match(stderr, says)
     })
   }
+
+  describe('in parts', () => {
+    const page = [
+      '<!-- origin -->\n\nold\n',
+      tableOf('other', '| sum | a loop |'),
+      tableOf('toy', '| sum | a loop |'),
+    ].join('\n')
+    const otherPath = join(checkout, 'packages/toy/bench/other.ts')
+    const setOther = (like: string): void => cpSync(join(dirname(otherPath), like), otherPath)
+    const runsIn = ({ stderr }: { readonly stderr: string }): string[] =>
+      stderr.match(/(?<=^benchmark ).*/gm) ?? []
+    after(() => {
+      rmSync(otherPath)
+    })
+
+    test('goes on after a failure, and later measures only what is missing', () => {
+      setOther('broken.ts')
+      const first = write(page)
+      assert.deepEqual([first.status, runsIn(first), first.page], [1, ['other', 'toy'], page])
+      setOther('toy.ts')
+      const second = write(page)
+      assert.deepEqual([second.status, runsIn(second)], [0, ['other']])
+      assert.equal(second.page.match(/^\| sum \| 3 ms /gm)?.length, 2)
+      for (const { head } of [first, second]) assert.ok(second.page.includes(head), second.page)
+    })
+
+    test('with a name, measures only that one, even if it has a report', () => {
+      setOther('toy.ts')
+      for (const part of [write(page, 'toy'), write(page, 'toy')]) {
+        assert.deepEqual([part.status, runsIn(part), part.page], [0, ['toy'], page])
+        assert.match(part.stdout, /still needs other\n$/)
+      }
+      assert.match(write(page, 'other').stdout, /is written\n$/)
+    })
+
+    test('uses no report of another product', () => {
+      setOther('toy.ts')
+      write(page, 'toy')
+      writeFileSync(join(checkout, 'packages/toy/index.ts'), 'export {}\n')
+      const later = write(page)
+      assert.deepEqual([later.status, runsIn(later)], [0, ['other', 'toy']])
+      assert.ok(later.page.includes(`from commit ${later.head},`), later.page)
+    })
+
+    test('refuses a name that has no table', () => {
+      const { status, stderr } = write(page, 'broken')
+      assert.equal(status, 2)
+      assert.match(stderr, /^bench: broken has no table in \S+; these have: other, toy\n$/)
+    })
+  })
 })
 
 const refusals: readonly (readonly [args: readonly string[], exitCode: number, says: RegExp])[] = [
   [['nonesuch'], 2, /^bench: no benchmark is called nonesuch; there are: broken, toy\n$/],
   [['toy', 'broken'], 2, /^bench: NAME must be one benchmark[^\n]*\n$/],
-  [['toy', '--write'], 2, /^bench: --write takes no NAME[^\n]*\n$/],
   [['toy', '-o', 'yaml'], 2, /^bench: --output must be table or json, got yaml[^\n]*\n$/],
   [['broken', '-o', 'json'], 1, /^bench: no userfaultfd\n$/],
 ]
