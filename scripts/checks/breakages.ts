@@ -176,16 +176,16 @@ export const breakages: Readonly<Record<string, readonly Breakage[]>> = {
     ],
     ['enum', shell('enum'), append('export enum Colour {\n  red,\n}'), 'TS1294'],
     [
-      'global that the oldest Node lacks',
+      'method of a global that the oldest Node lacks',
       shell('global'),
-      append('export const s = (): unknown => new DisposableStack()'),
-      "Cannot find name 'DisposableStack'",
+      append('export const s = (): unknown => Promise.allKeyed({})'),
+      "Property 'allKeyed' does not exist",
     ],
     [
       'function of Node that the oldest lacks',
       shell('function'),
-      append("export { argon2 } from 'node:crypto'"),
-      "has no exported member 'argon2'",
+      append("export { parsePKCS12 } from 'node:crypto'"),
+      "has no exported member 'parsePKCS12'",
     ],
     ['export without a type', constants, append('export const SUM = Math.max(1, 2)'), 'TS9010'],
     [
