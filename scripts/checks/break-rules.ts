@@ -48,6 +48,8 @@ const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
  */
 function commandOf(tool: string, broken: readonly string[]): string {
   if (tool === 'test') return 'vitest run packages/ram/test/broken.spec.ts'
+  // Its script would first build the whole copy, which these tests do not need.
+  if (tool === 'check:native') return 'node scripts/checks/native-test.ts'
   const script = scripts[tool] ?? `no script is called ${tool}`
   const files = broken.join(' ')
   if (tool === 'check:layers') return script.replace(/ packages .*$/, ` --max-depth 1 ${files}`)
