@@ -10,6 +10,7 @@ import {
   isolate,
   isRoot,
   type Network,
+  nodeOf,
   PROGRAM,
 } from './released-network.ts'
 import { EXIT_MACHINE_LACKS, root } from '../../test-support/system.ts'
@@ -43,7 +44,9 @@ export function isolateWithGuests(checkout: string, fetchMore: string = ''): str
   const script = `${FETCH_GUESTS}\n${fetchMore}`
   for (const build of isIsolated ? [] : [checkout, root]) {
     const line = ['--conditions=@mycelium/source', '--input-type=module', '-e', script]
-    execFileSync(process.execPath, line, { cwd: join(build, 'packages/node'), stdio: 'inherit' })
+    // The releases read a guest's files with a recursive readdir, which follows links in Node 26.
+    const node = nodeOf(resolve(build, PROGRAM))
+    execFileSync(node, line, { cwd: join(build, 'packages/node'), stdio: 'inherit' })
   }
   const lacks = isolate()
   return lacks === undefined ? program : exitWith(EXIT_MACHINE_LACKS, lacks)

@@ -29,7 +29,7 @@ export const PROGRAM = 'packages/node/dist/bin.js'
 export const CURRENT_PROGRAM: string = join(root, PROGRAM)
 
 /** Returns the Node that the checkout of a program pins. The Debian package of a release has it. */
-const nodeOf = (program: string): string =>
+export const nodeOf = (program: string): string =>
   join(program.slice(0, -PROGRAM.length), `node_modules/node-linux-${process.arch}/bin/node`)
 
 /** Bounds a wait that involves no guest. It takes seconds, unless the machine is overloaded. */
