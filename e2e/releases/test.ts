@@ -1,6 +1,7 @@
 /**
  * Checks that this build opens the data directories of each release and finds all their data.
  * Prints TAP. If RELEASED names a directory with the full archives, it also boots their VM.
+ * The long form does only that, because the short form has the rest.
  */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -16,7 +17,7 @@ import {
 import { basename, dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { prepareWireGuardProgram } from '../../packages/images/src/index.ts'
-import { ONLY_LONG } from '../../test-support/long-form.ts'
+import { IS_LONG_FORM, ONLY_LONG } from '../../test-support/long-form.ts'
 import {
   ARCHIVE_SETTINGS,
   callBySsh,
@@ -165,12 +166,14 @@ for (const release of globSync('released/*/answers.json', { cwd: root }).map(dir
   const commit = basename(release)
   const ofImages = answers.filter(({ needsImages }) => needsImages)
   const others = answers.filter(({ needsImages }) => !needsImages)
-  test(`data directories of ${commit} have all that was in them`, { skip: lacks }, () =>
-    withNetwork(async (network) => {
-      await open(network, join(root, release, 'data-small.tar.gz'))
-      await check(network, others)
-    }, ARCHIVE_SETTINGS),
-  )
+  if (!IS_LONG_FORM) {
+    test(`data directories of ${commit} have all that was in them`, { skip: lacks }, () =>
+      withNetwork(async (network) => {
+        await open(network, join(root, release, 'data-small.tar.gz'))
+        await check(network, others)
+      }, ARCHIVE_SETTINGS),
+    )
+  }
   if (ofImages.length === 0) continue // Such a release has no larger archive.
   test(`images and disks of ${commit} too`, { skip: lacks || lacksWhole }, () =>
     withNetwork(async (network) => {
@@ -181,7 +184,7 @@ for (const release of globSync('released/*/answers.json', { cwd: root }).map(dir
   )
 }
 
-for (const archive of globSync('released/*/libraries.tar.gz', { cwd: root })) {
+for (const archive of IS_LONG_FORM ? [] : globSync('released/*/libraries.tar.gz', { cwd: root })) {
   test(`directories of the libraries of ${basename(dirname(archive))} too`, { skip: lacks }, () =>
     withNetwork(async () => {
       unpack(join(root, archive))

@@ -61,6 +61,7 @@ export const ALWAYS: readonly Subject[] = [
     long: {
       covers: 'an image and a disk of the first release, from the directory in RELEASED',
       needs: ['qemu'],
+      steps: [tap('check:data')],
     },
   },
 ]
