@@ -1,9 +1,10 @@
 #!/bin/sh
-# usage: sh e2e/first-command/new-machine.sh [--tests]
+# usage: sh e2e/first-command/new-machine.sh [--tests] [--debian-13]
 #
 # Builds the root file system of a new machine: Debian 12 with only its own nodejs, which is Node
 # 18, npm, git and g++. Clones the committed state into it, and runs the README's first command,
 # `npm run demo`. It then runs `npm test`: the tests of one package, or with --tests all of them.
+# With --debian-13, the machine has that release and its Node 20.
 #
 # Needs root. It reuses this machine's apt sources and options, npm settings, certificates, name
 # resolution and proxies. Everything runs in private namespaces, so all its processes and mounts end
@@ -18,8 +19,8 @@ say() { echo "new-machine: $*"; }
 # ---- Inside the namespaces ----------------------------------------------------------------------
 
 install_debian() {
-  say 'installing Debian 12 with nodejs, npm, git and g++'
-  sh test-support/debian-root.sh "$root" nodejs,npm,git,g++
+  say "installing Debian $1 with nodejs, npm, git and g++"
+  sh test-support/debian-root.sh "$root" nodejs,npm,git,g++ "$1"
   apt-config dump | grep -E '^Acquire::(https?|Check|Retries)[^ ]* ".+";' \
     >"$root/etc/apt/apt.conf.d/90host" || :
 }
@@ -65,19 +66,23 @@ enter() {
 }
 
 if [ "${1-}" = --inside ]; then
-  shift
-  install_debian
+  install_debian "$2"
+  shift 2
   git clone --quiet . "$root/root/mycelium"
   enter 'node --version' 'npm --version' "$@"
 fi
 
 # ---- Outside ------------------------------------------------------------------------------------
 
-case $* in
-  '') set -- 'npm run demo' 'npm test -- packages/interface' ;;
-  --tests) set -- 'npm run demo' 'npm test' ;;
-  *) sed -n 's/^# \(usage:.*\)/\1/p' "$0" >&2 && exit 2 ;;
-esac
+suite=bookworm
+tests='npm test -- packages/interface'
+for argument in "$@"; do
+  case $argument in
+    --tests) tests='npm test' ;;
+    --debian-13) suite=trixie ;;
+    *) sed -n 's/^# \(usage:.*\)/\1/p' "$0" >&2 && exit 2 ;;
+  esac
+done
 [ "$(id -u)" = 0 ] || { say 'needs root; try: sudo sh e2e/first-command/new-machine.sh' && exit 3; }
 mkdir -p "$folder"
 exec 9>"$folder.lock"
@@ -100,7 +105,7 @@ trap 'exit 143' TERM
 rm -rf --one-file-system "$folder"
 mkdir -p "$root"
 setpriv --pdeathsig KILL unshare --mount --pid --fork --kill-child --mount-proc \
-  sh "$0" --inside "$@" &
+  sh "$0" --inside "$suite" 'npm run demo' "$tests" &
 child=$!
 status=0
 wait "$child" || status=$?
