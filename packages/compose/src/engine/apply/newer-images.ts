@@ -6,6 +6,7 @@ import { isExcluded, isMarked } from '../../core/updates/exclusion.ts'
 import { ComposeFailedError } from '../../errors.ts'
 import { listContainers, serviceOf } from '../resources/containers.ts'
 import type { EngineApi } from '../api/engine-api.ts'
+import { withJob } from '../api/job.ts'
 import { findImage, pullReference, resolveTag } from '../resources/images.ts'
 import { readAppliedModel, readNotes } from '../api/notes.ts'
 import { prepareUpdate } from './update.ts'
@@ -77,6 +78,8 @@ export async function fetchNewer(
   const image = images.find((one) => one.name === name)
   if (image === undefined) return undefined
   const id = await pullReference(api, image, { logins, onProgress, reference })
+  // The engine does not flush a pull. A power failure would damage the image or lose its digest.
+  await withJob(api, 'reads', (job) => job.run('flush'))
   const containers = await listContainers(api)
   const users = containers.filter(({ Config }) => withTag(Config.Image) === withTag(name))
   return users.every(({ Image }) => Image === id) ? undefined : id
