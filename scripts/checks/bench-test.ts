@@ -173,22 +173,28 @@ describe('aims', () => {
   })
 })
 
-describe('--write', () => {
-  const path = join(checkout, 'docs/reference/benchmarks.md')
-  const tableOf = (benchmark: string, ...rows: readonly string[]): string =>
-    `<!-- bench ${benchmark} -->\n\n| what | baseline |\n| - | - |\n${rows.join('\n')}\n`
-  function write(page: string, ...args: readonly string[]) {
-    mkdirSync(dirname(path), { recursive: true })
-    writeFileSync(path, page)
-    const head = commitAll()
-    return { ...bench(checkout, ...args, '--write'), head, page: readFileSync(path, 'utf8') }
-  }
+const pagePath = join(checkout, 'docs/reference/benchmarks.md')
+const tableOf = (benchmark: string, ...rows: readonly string[]): string =>
+  `<!-- bench ${benchmark} -->\n\n| what | baseline |\n| - | - |\n${rows.join('\n')}\n`
+function write(page: string, ...args: readonly string[]) {
+  mkdirSync(dirname(pagePath), { recursive: true })
+  writeFileSync(pagePath, page)
+  const head = commitAll()
+  return { ...bench(checkout, ...args, '--write'), head, page: readFileSync(pagePath, 'utf8') }
+}
+
+/** Starts each test of a suite without reports, and removes the repository after the last. */
+function useWrite(): void {
   beforeEach(() => {
     rmSync(join(checkout, 'build'), { recursive: true, force: true })
   })
   after(() => {
     rmSync(join(checkout, '.git'), { recursive: true })
   })
+}
+
+describe('--write', () => {
+  useWrite()
 
   test('fills the rows, names the commit, and keeps the text', () => {
     const { status, head, page } = write(
@@ -223,55 +229,56 @@ describe('--write', () => {
       assert.match(stderr, says)
     })
   }
+})
 
-  describe('in parts', () => {
-    const page = [
-      '<!-- origin -->\n\nold\n',
-      tableOf('other', '| sum | a loop |'),
-      tableOf('toy', '| sum | a loop |'),
-    ].join('\n')
-    const otherPath = join(checkout, 'packages/toy/bench/other.ts')
-    const setOther = (like: string): void => cpSync(join(dirname(otherPath), like), otherPath)
-    const runsIn = ({ stderr }: { readonly stderr: string }): string[] =>
-      stderr.match(/(?<=^benchmark ).*/gm) ?? []
-    after(() => {
-      rmSync(otherPath)
-    })
+describe('--write in parts', () => {
+  useWrite()
+  const page = [
+    '<!-- origin -->\n\nold\n',
+    tableOf('other', '| sum | a loop |'),
+    tableOf('toy', '| sum | a loop |'),
+  ].join('\n')
+  const otherPath = join(checkout, 'packages/toy/bench/other.ts')
+  const setOther = (like: string): void => cpSync(join(dirname(otherPath), like), otherPath)
+  const runsIn = ({ stderr }: { readonly stderr: string }): string[] =>
+    stderr.match(/(?<=^benchmark ).*/gm) ?? []
+  after(() => {
+    rmSync(otherPath)
+  })
 
-    test('goes on after a failure, and later measures only what is missing', () => {
-      setOther('broken.ts')
-      const first = write(page)
-      assert.deepEqual([first.status, runsIn(first), first.page], [1, ['other', 'toy'], page])
-      setOther('toy.ts')
-      const second = write(page)
-      assert.deepEqual([second.status, runsIn(second)], [0, ['other']])
-      assert.equal(second.page.match(/^\| sum \| 3 ms /gm)?.length, 2)
-      for (const { head } of [first, second]) assert.ok(second.page.includes(head), second.page)
-    })
+  test('goes on after a failure, and later measures only what is missing', () => {
+    setOther('broken.ts')
+    const first = write(page)
+    assert.deepEqual([first.status, runsIn(first), first.page], [1, ['other', 'toy'], page])
+    setOther('toy.ts')
+    const second = write(page)
+    assert.deepEqual([second.status, runsIn(second)], [0, ['other']])
+    assert.equal(second.page.match(/^\| sum \| 3 ms /gm)?.length, 2)
+    for (const { head } of [first, second]) assert.ok(second.page.includes(head), second.page)
+  })
 
-    test('with a name, measures only that one, even if it has a report', () => {
-      setOther('toy.ts')
-      for (const part of [write(page, 'toy'), write(page, 'toy')]) {
-        assert.deepEqual([part.status, runsIn(part), part.page], [0, ['toy'], page])
-        assert.match(part.stdout, /still needs other\n$/)
-      }
-      assert.match(write(page, 'other').stdout, /is written\n$/)
-    })
+  test('with a name, measures only that one, even if it has a report', () => {
+    setOther('toy.ts')
+    for (const part of [write(page, 'toy'), write(page, 'toy')]) {
+      assert.deepEqual([part.status, runsIn(part), part.page], [0, ['toy'], page])
+      assert.match(part.stdout, /still needs other\n$/)
+    }
+    assert.match(write(page, 'other').stdout, /is written\n$/)
+  })
 
-    test('uses no report of another product', () => {
-      setOther('toy.ts')
-      write(page, 'toy')
-      writeFileSync(join(checkout, 'packages/toy/index.ts'), 'export {}\n')
-      const later = write(page)
-      assert.deepEqual([later.status, runsIn(later)], [0, ['other', 'toy']])
-      assert.ok(later.page.includes(`from commit ${later.head},`), later.page)
-    })
+  test('uses no report of another product', () => {
+    setOther('toy.ts')
+    write(page, 'toy')
+    writeFileSync(join(checkout, 'packages/toy/index.ts'), 'export {}\n')
+    const later = write(page)
+    assert.deepEqual([later.status, runsIn(later)], [0, ['other', 'toy']])
+    assert.ok(later.page.includes(`from commit ${later.head},`), later.page)
+  })
 
-    test('refuses a name that has no table', () => {
-      const { status, stderr } = write(page, 'broken')
-      assert.equal(status, 2)
-      assert.match(stderr, /^bench: broken has no table in \S+; these have: other, toy\n$/)
-    })
+  test('refuses a name that has no table', () => {
+    const { status, stderr } = write(page, 'broken')
+    assert.equal(status, 2)
+    assert.match(stderr, /^bench: broken has no table in \S+; these have: other, toy\n$/)
   })
 })
 
