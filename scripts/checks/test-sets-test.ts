@@ -1,7 +1,14 @@
 /** Checks the subjects against the repository, and what `npm test` selects. Prints TAP. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { globSync, readdirSync, readFileSync } from 'node:fs'
+import {
+  globSync,
+  mkdirSync,
+  mkdtempDisposableSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs'
 import { join, relative } from 'node:path'
 import { test } from 'node:test'
 import { SMOKE, STATIC_CHECKS } from '../subjects/quick.ts'
@@ -103,6 +110,15 @@ test('a hash covers what a subject runs and reads, and no other pages or shared 
   assert.ok(usersOf('test-support/pebble.ts').includes('https'))
   assert.ok(!usersOf('test-support/pebble.ts').includes('vms'))
   assert.equal(usersOf('scripts/build/bundle.ts').length, SUBJECTS.length)
+})
+
+test('a hash does not depend on the releases that a test has built', () => {
+  const stock = SUBJECTS.find(({ name }) => name === 'stock')!
+  const before = new Sources().hashesOf(stock, 'long')
+  mkdirSync(join(root, 'build/releases'), { recursive: true })
+  using release = mkdtempDisposableSync(join(root, 'build/releases/test-'))
+  writeFileSync(join(release.path, 'program.ts'), "read('docs/explanation/architecture.md')\n")
+  assert.deepEqual(new Sources().hashesOf(stock, 'long'), before)
 })
 
 test('each file that differs in the long form is used by a long form', () => {

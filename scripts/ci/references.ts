@@ -21,8 +21,8 @@ const IN_SHELL = /(?<=^|[\s'"=(]|\}\/|\$\w+\/)[\w.][\w./-]*/gm
 const COMMENTS = /^ *(?:\/[*/]|[*#] ).*/gm
 /** The manifest and the files that start a build name much that a test does not run. */
 const LISTS = /^(?:scripts\/subjects\/|scripts\/with-node[.]sh|test-support\/fresh-build[.]ts)/
-/** These directories hold nothing that a test could use by naming them. */
-const UNUSED_DIRECTORIES = /^[\w-]+$|^e2e\/logs|(?:^|\/)node_modules\b/
+/** These directories hold no sources that a test could use by naming them. */
+const UNUSED_DIRECTORIES = /^[\w-]+$|^build\/|^e2e\/logs|(?:^|\/)node_modules\b/
 const MODULE = /^@mycelium\/([\w-]+)(?:\/(.+))?/
 /** A package's directory, or a path in it that is neither test code nor a page. */
 const PRODUCT =
